@@ -1,12 +1,12 @@
 /**
- * Where etcd divides a bucket's rows into leaves when it defragments, and how many bytes that
- * takes. It needs only the sizes of the rows, in order.
+ * Predicts how etcd's defragmentation splits a bucket's rows into bbolt leaf pages, and how large
+ * the bucket is afterwards. Only the sizes of the rows are needed, in key order.
  */
 import { ELEMENT_BYTES, PAGE_BYTES_DEFAULT, PAGE_HEADER_BYTES } from './page-format.ts';
 
 /** The page fill factor: etcd's FillPercent for bucket `key`, and for a defragmentation. */
 export const FILL = 0.9;
-/** bbolt puts this many rows into a leaf, however large they are. */
+/** bbolt puts at least this many rows into a leaf, even if they overflow its page. */
 const LEAF_ROWS_MIN = 2;
 
 export class EtcdLayout {
@@ -20,7 +20,9 @@ export class EtcdLayout {
     this.#pageBytes = pageBytes;
   }
 
-  /** Adds the next row. Returns true if it does not fit into the leaf of the previous row. */
+  /**
+   * Adds the next row. Returns true if the current leaf is full, so that the row starts a new one.
+   */
   add(keyBytes: number, valueBytes: number): boolean {
     const rowBytes = ELEMENT_BYTES + keyBytes + valueBytes;
     const isFull =
@@ -35,7 +37,10 @@ export class EtcdLayout {
     return isFull;
   }
 
-  /** The size of the bucket's pages. Branches above the lowest level are too few to count. */
+  /**
+   * The size of the bucket's leaf pages, and of the branch pages directly above them. Higher branch
+   * pages are so few that they are ignored.
+   */
   get bytes(): number {
     return this.#leafRows === 0 ? 0 : Math.ceil(this.#finishedBytes) + this.#allocatedBytes();
   }

@@ -1,6 +1,7 @@
 /**
- * Sends messages that are stored in a spool. Each is read back one part at a time, as the client
- * reads it, so that a stream holds only one part in memory.
+ * Sends gRPC messages that are stored in a spool (`base/spool.ts`), a temporary file for responses
+ * that do not fit in memory. A message is read back one part at a time, as the client consumes it,
+ * so that a stream holds only one part in memory.
  */
 import { concatBytes } from '../base/bytes.ts';
 import { ChunkCutter, lengthOf } from '../base/chunks.ts';
@@ -15,7 +16,10 @@ import {
 import type { Call } from './call.ts';
 import { messagePrefix } from './message-prefix.ts';
 
-/** While there is memory, parts double up to this size: a client pins no more than it has read. */
+/**
+ * The largest part that is read back at once. Parts start at one block and double while memory is
+ * available, so a client that stops reading holds about as much memory as it has already read.
+ */
 const PART_BYTES_MAX = 8 * BLOCK_BYTES;
 
 /** etcd's maximum message size. The 32-bit length prefix allows only twice as much. */
@@ -32,7 +36,7 @@ export class SpooledSender {
   readonly #call: Pick<Call, 'sendPart' | 'abort'>;
   readonly #events: SenderEvents;
   readonly #queue: (readonly Part[])[] = [];
-  /** Release the spools of the queued messages. */
+  /** For each spool that a queued message retains, the function that releases it. */
   readonly #releases: (() => void)[] = [];
   #partBytes = BLOCK_BYTES;
 
@@ -52,6 +56,7 @@ export class SpooledSender {
     const parts = message instanceof Uint8Array ? [message] : message;
     const spool = spoolOf(parts);
     if (spool !== undefined) this.#releases.push(spool.retain());
+    // If a message was already queued, `#sendAll` is running, and will send this one too.
     if (this.#queue.push(parts) > 1) return;
     this.#sendAll().catch((error: unknown) => {
       this.#release();
@@ -62,13 +67,18 @@ export class SpooledSender {
 
   async #sendAll(): Promise<void> {
     let isOpen = true;
+    // The loop also reaches messages that `add` queues meanwhile. Once the call has completed, the
+    // remaining messages are skipped.
     for (const parts of this.#queue) isOpen &&= await this.#send(parts);
     this.#queue.length = 0;
     this.#release();
     if (isOpen) this.#events.idle();
   }
 
-  /** Resolves to false if the call has completed meanwhile. */
+  /**
+   * Sends one message, part by part, and waits for backpressure after each part. Resolves to false
+   * if the call has completed meanwhile, or is aborted because the message is too large.
+   */
   async #send(parts: readonly Part[]): Promise<boolean> {
     const call = this.#call;
     const bytes = lengthOf(parts);
@@ -85,6 +95,7 @@ export class SpooledSender {
     const cutter = new ChunkCutter(framed);
     const spool = spoolOf(parts);
     while (!cutter.isDone) {
+      // When memory is short, go back to the smallest part.
       if (spool?.mayRead(this.#partBytes) === false) this.#partBytes = BLOCK_BYTES;
       if (!(await call.sendPart(await readParts(cutter.takeWhole(this.#partBytes))))) return false;
       this.#partBytes = Math.min(2 * this.#partBytes, PART_BYTES_MAX);

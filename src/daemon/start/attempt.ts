@@ -29,8 +29,8 @@ export class Attempt {
   }
 
   /**
-   * Awaits something that may never happen, such as a quorum, or else rejects as {@link failed}
-   * does. `waiting` is then abandoned, so it must not open anything.
+   * Awaits an event that may never happen, such as a quorum, and rejects if the member fails first.
+   * `waiting` is then abandoned, so it must not open any resource.
    */
   unlessFailed<T>(waiting: Promise<T>): Promise<T> {
     return Promise.race([this.failed, waiting]);

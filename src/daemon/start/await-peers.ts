@@ -11,12 +11,16 @@ import { realScheduler } from '../../server/platform/real-ports.ts';
 import type { Listening } from './listen.ts';
 
 /**
- * To recognize probes, the main thread must read from all waiting connections, which then cannot
- * move to connection threads. A restart into a healthy cluster finishes within this delay.
+ * The delay before a waiting start serves HTTP probes. To recognize a probe, the main thread must
+ * read from every waiting connection, and a connection that has been read from cannot move to a
+ * connection thread. A restart into a healthy cluster finishes within this delay.
  */
 const PROBE_DELAY_MS = 500;
 
-/** Like `attempt.unlessFailed`, and serves probes meanwhile: by default, as an empty member. */
+/**
+ * Like `attempt.unlessFailed`, but serves HTTP probes during the wait. Without a `monitoring`
+ * handler, they get the responses of a member that has no data and no leader.
+ */
 export function awaitPeers<T>(
   listening: Listening,
   waiting: Promise<T>,
@@ -29,7 +33,7 @@ export function awaitPeers<T>(
 }
 
 function serveProbes({ config, listeners }: Listening, monitoring: RequestListener): void {
-  // Authentication affects only the paths of the API.
+  // Auth can be treated as disabled: it restricts only the API paths, which are not served yet.
   const access = new HttpAccess(config, () => ({ isEnabled: false }));
   listeners.serveProbes('metrics', monitoring);
   listeners.serveProbes('client', (request, response) => {

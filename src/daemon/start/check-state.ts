@@ -46,7 +46,8 @@ export async function checkState(
   try {
     await initialCheck(state, requestTimeoutMs(config), { askPeers, logger });
   } catch (error) {
-    // A majority has decided which member differs, and auto-repair replaces that state.
+    // Not fatal: a majority has already decided which member has diverged, and auto-repair will
+    // replace that member's state.
     if (isDecided && error instanceof CorruptionError) return;
     logger.error('checkInitialHashKV failed', { error });
     throw error;

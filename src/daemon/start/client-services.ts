@@ -47,7 +47,7 @@ export class ClientServices implements Reloadable {
   #audit: AuditFile | undefined;
   #isClosed = false;
 
-  /** Throws if the audit log cannot be opened. It is opened first, so nothing leaks. */
+  /** Throws if the audit log cannot be opened. It is opened first, so no other resource leaks. */
   constructor(settings: LiveSettings, parts: ClientServicesParts) {
     const { config } = settings;
     const { member } = parts;
@@ -61,7 +61,8 @@ export class ClientServices implements Reloadable {
     this.counters = new CallCounters({ hasExtensiveMetrics: config.hasExtensiveMetrics });
     this.requestLog = openRequestLog(config, { logger, meters, writeAudit });
     this.#bcrypt = new PasswordThreads({ cost: config.bcryptCost, logger: parts.logger });
-    // A restart invalidates simple tokens, so their clients log in at once.
+    // A restart invalidates simple tokens, so all clients will log in again at once. Start a bcrypt
+    // thread before they do.
     if (member.auth.isEnabled) this.#bcrypt.prepare();
     this.passwords = new PasswordChecks(this.#bcrypt);
     const options: ServiceOptions = {

@@ -1,6 +1,6 @@
 import { realClock } from '../../server/platform/real-ports.ts';
 
-/** `sinceMs` is the monotonic time at which the stack began to close. */
+/** Closes one resource. `sinceMs` is the monotonic time at which the stack began to close. */
 type Close = (sinceMs: number) => unknown;
 
 /** The resources opened during startup. Closed after a failed start, and on a normal stop. */

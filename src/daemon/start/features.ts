@@ -1,4 +1,7 @@
-/** Opens the features. Apart from the hooks that the README lists, only this file knows them. */
+/**
+ * Opens the optional features: the v2 API, the console, self-healing and the backup. The rest of
+ * the start sees them only as `Feature`s, apart from the early hooks that `README.md` lists.
+ */
 import type { RequestListener } from 'node:http';
 import { openConsole } from '../../features/console/wiring/console-feature.ts';
 import type { Feature, FeatureHost } from '../../features/feature.ts';
@@ -7,11 +10,14 @@ import type { ClientServices } from './client-services.ts';
 import type { Joined } from './member.ts';
 
 export interface Features {
-  /** In the order in which they start. */
+  /** The opened features, in the order in which `serve.ts` starts them. */
   readonly all: readonly Feature[];
-  /** Undefined without `--enable-v2`. */
+  /** The v2 API's HTTP handler for the client port; undefined without `--enable-v2`. */
   readonly v2: { readonly serve: RequestListener } | undefined;
-  /** Serves the console's port, if it has one. */
+  /**
+   * Starts serving the console's port, if one is configured. Separate from `Feature.start`, because
+   * the console is usually served before the member has a quorum.
+   */
   readonly serveConsole: () => void;
 }
 
@@ -28,7 +34,8 @@ export function openFeatures(joined: Joined, services: ClientServices): Features
     remoteHashes,
   });
   const backup = code.backup?.openBackup(host, {
-    // `splice` frees the entries, which closures would otherwise keep alive through `joined`.
+    // `splice` empties `joined.walEntries`. Closures keep `joined` alive, and would otherwise keep
+    // these entries in memory for as long as the member runs.
     walEntries: joined.walEntries.splice(0),
     repair: selfHealing.repair,
   });
@@ -48,7 +55,8 @@ export function openFeatures(joined: Joined, services: ClientServices): Features
     collect: () => threads.collect(),
   });
 
-  // Self-healing starts before the backup, which must not save data that has not been compared.
+  // Self-healing starts before the backup, so that the backup saves no data that self-healing has
+  // not yet compared with the peers'.
   const all = [v2, webConsole, selfHealing, backup].filter((feature) => feature !== undefined);
   return { all, v2, serveConsole: () => webConsole.listen() };
 }

@@ -19,7 +19,8 @@ export interface Listening extends Prepared {
 
 export async function listen(prepared: Prepared, attempt: Attempt): Promise<Listening> {
   const { config, peerTls, logger } = prepared;
-  // Started first: the thread takes as long to load as all other work before the first append.
+  // Started first, because loading the WAL thread takes as long as everything else that precedes
+  // the first WAL append.
   const walThread = new WalThread({
     logger: logger.named('wal'),
     unsafeNoFsync: config.unsafeNoFsync,
@@ -31,7 +32,8 @@ export async function listen(prepared: Prepared, attempt: Attempt): Promise<List
   const listeners = await MemberListeners.open(config, peerTls, logger);
   attempt.stack.push(() => listeners.close(0));
   const { certificates } = listeners;
-  // Not among the member's periodic tasks: an expired certificate can keep a start from getting there.
+  // The expiry check has its own timer: an expired certificate can block the start before the
+  // member's periodic tasks begin.
   const checkExpiry = (): void => void certificates.refresh().then(() => certificates.warn(logger));
   const expiryTimer = realScheduler.every(EXPIRY_CHECK_MS, checkExpiry);
   attempt.stack.push(() => expiryTimer.cancel());

@@ -86,12 +86,14 @@ export async function startMember(stored: Stored): Promise<Joined> {
   const transport = defined(connected, 'a started member must have a peer transport');
   attempt.stack.push((sinceMs) => member.stop(remainingStopTime(config, sinceMs)));
   attempt.stack.push(() => transport.stop());
-  // Again, so that no response from a peer arrives while the member stops.
+  // Pushed a second time, so that the peer clients close before the member stops, and no peer's
+  // response arrives during the stop.
   attempt.stack.push(() => peerClients.close());
   if (stored.pageCache !== undefined)
     stored.pageCache.isPaused = () => member.health.disk.waitMs > 0;
   stored.corruptionListeners.push((error) => member.reportCorruption(error));
-  // Raft has copied the list. This one would keep the entries alive after log compaction.
+  // Raft has its own copy of this array. Empty the original, or it would keep the entries in memory
+  // after the raft log is compacted.
   storage.entries.length = 0;
   return { ...stored, member, transport, peerClients, provenance };
 }
@@ -127,7 +129,10 @@ function diskPorts({ config, storage, listeners, logger: serverLogger }: Stored)
   };
 }
 
-/** The timeout runs from the beginning of the stop. At least 1 ms remains, since 0 disables. */
+/**
+ * What is left of `--write-db-at-stop-timeout`, which counts from the beginning of the stop
+ * (`sinceMs`). At least 1 ms is left, since 0 would disable the write.
+ */
 function remainingStopTime({ writeDbAtStopTimeoutMs: timeoutMs }: Config, sinceMs: number) {
   const remainingMs = Math.max(timeoutMs - (realClock.monotonicMs() - sinceMs), 1);
   return { writeDbAtStopTimeoutMs: timeoutMs === 0 ? 0 : remainingMs };

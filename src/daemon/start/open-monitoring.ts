@@ -10,7 +10,7 @@ import type { ClientServices } from './client-services.ts';
 import type { Features } from './features.ts';
 import type { Joined } from './member.ts';
 
-/** What the serve phase opens before the handlers of the ports. */
+/** What `serve.ts` has opened by the time it builds the request handlers of the ports. */
 export interface OpenedServices {
   readonly services: ClientServices;
   readonly features: Features;

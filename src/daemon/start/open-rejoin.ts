@@ -8,7 +8,10 @@ import { realClock, realRandom, realScheduler } from '../../server/platform/real
 import type { Listening } from './listen.ts';
 import type { Prepared } from './prepare.ts';
 
-/** Without `listening`, only `planReplacement` may be used: the other plans can wait forever. */
+/**
+ * Creates the planner for a member whose data is missing or corrupt. Without `listening`, only
+ * `planReplacement` may be called: the other plans can wait forever, and nothing could abort them.
+ */
 export function openRejoin(
   { config, logger, dialTls, bootstrapPorts }: Prepared,
   listening?: Pick<Listening, 'attempt' | 'listeners'>,
@@ -30,7 +33,8 @@ export function openRejoin(
     remote: bootstrapPorts.remote,
     discover: bootstrapPorts.discover,
     disks: new DataVolumes(config),
-    // Uses the client port: the peer port accepts a certificate only from the hosts in its SANs.
+    // The operator's `bootstrap` request goes to the client port, because the peer port accepts a
+    // certificate only from the hosts in its SANs.
     onBootstrapNeeded: () =>
       listening?.listeners.serveClientsWhileStarting(
         startingMemberHandler('bootstrap', permitBootstrap),

@@ -1,6 +1,6 @@
 /**
- * Loads the code of the larger features that are on. A later phase must not load it: that phase may
- * follow a long wait for peers, during which an upgrade can replace the installed files.
+ * Loads the code of the larger features that are enabled. A later phase must not load it: that
+ * phase may follow a long wait for peers, during which an upgrade can replace the installed files.
  */
 import type * as Backup from '../../features/backup/wiring/backup-feature.ts';
 import type * as Console from '../../features/console/api/web-console.ts';

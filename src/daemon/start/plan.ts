@@ -12,8 +12,8 @@ import { openRejoin } from './open-rejoin.ts';
 
 export interface Planned extends Listening {
   /**
-   * Resolves to the plan for a member whose WAL is missing, or has only the identity `wal` and no
-   * entries. The first call decides; later calls return the same plan.
+   * Resolves to the bootstrap plan of a member that has no WAL, or whose WAL holds only its member
+   * and cluster IDs (`wal`) and no entries. The first call decides; later calls return that plan.
    */
   readonly bootstrapPlan: (wal?: StorageIdentity) => Promise<BootstrapPlan>;
 }
@@ -25,8 +25,9 @@ export async function plan(listening: Listening, replacement?: BootstrapPlan): P
   const isEmpty = (): boolean =>
     !existsSync(resolve(config.dataDir, 'member')) && !volumes.hasWal();
   const rejoin = config.selfHealing.autoRejoin ? openRejoin(listening, listening) : undefined;
-  // Members that bootstrap together query each other, and must respond now to avoid timeouts. A
-  // member with data responds only once it is loaded: it may know that a peer has run before.
+  // Members that bootstrap together query each other, so an empty member must respond already, or
+  // its peers time out. A member with data responds only once that data is loaded, since the data
+  // may show that the requesting peer has run before.
   if (rejoin !== undefined || isEmpty())
     listeners.servePeersWhileStarting(startingMemberHandler('report', () => rejoin?.report()));
 
@@ -41,7 +42,7 @@ export async function plan(listening: Listening, replacement?: BootstrapPlan): P
     return decided;
   };
   if (rejoin !== undefined && isEmpty()) {
-    // Undefined if a volume with a WAL is mounted while the member waits.
+    // `planEmptyStart` resolves to undefined if a volume with a WAL is mounted during the wait.
     decided ??= await awaitPeers(listening, rejoin.planEmptyStart());
   } else if (isEmpty()) await bootstrapPlan();
   return { ...listening, bootstrapPlan };

@@ -1,4 +1,7 @@
-/** Warns of what the migration and upgrade pages require. A start and the dry run share these checks. */
+/**
+ * Warns when a precondition of the migration or upgrade guide is not met. A start and the dry run
+ * share these checks.
+ */
 import { resolve } from 'node:path';
 import type { Logger } from '../../base/ports/logger.ts';
 import { alarmName } from '../../member/api/maintenance.ts';
@@ -13,7 +16,10 @@ import { DataVolumes } from '../../server/platform/files/data-volumes.ts';
 import { NodeFileSystem } from '../../server/platform/files/node-file-system.ts';
 import { exposedBackups } from '../../server/platform/logging/rotating-file.ts';
 
-/** The first patch release of each line that checks the permissions of a txn as etcd-ts does. */
+/**
+ * For each minor version of etcd, the first patch release that checks the permissions of a txn as
+ * etcd-ts does.
+ */
 const SAME_PERMISSIONS_SINCE: Readonly<Record<string, number>> = { '3.5': 30, '3.6': 11 };
 
 export function warnOfFiles(config: Config, logger: Logger): void {
@@ -39,7 +45,10 @@ export function warnOfAlarms(alarms: readonly AlarmMember[], logger: Logger): vo
   );
 }
 
-/** Warns of each member whose release of etcd diverges from etcd-ts under auth. Never rejects. */
+/**
+ * Logs a warning for each member whose etcd release checks permissions differently, so that its
+ * data could diverge from that of etcd-ts while auth is enabled. Never rejects.
+ */
 export async function warnOfOldReleases(
   members: readonly ClusterMember[],
   timeoutMs: number,
@@ -63,7 +72,10 @@ export async function warnOfOldReleases(
   );
 }
 
-/** To be called when the member has caught up. Checks the releases again whenever auth is enabled. */
+/**
+ * Warns of active alarms and old etcd releases. To be called when the member has caught up. The
+ * releases are checked again each time auth is enabled.
+ */
 export function warnOfCluster(
   config: Config,
   member: Member,

@@ -1,4 +1,4 @@
-/** The only step of a start that moves a whole data directory aside. */
+/** Replaces a member whose data is corrupt. No other step moves a whole data directory aside. */
 
 import type { BootstrapPlan } from '../../member/data-dir/bootstrap-plan.ts';
 import { isDamagedData } from '../../member/data-dir/quarantine.ts';
@@ -7,9 +7,10 @@ import { openRejoin } from './open-rejoin.ts';
 import type { Prepared } from './prepare.ts';
 
 /**
- * Handles the `error` of a start that has been undone. If it reports corrupt data, and auto-rejoin
- * is on, this has the cluster replace the member, moves the data aside, and resolves to the plan
- * for a second start. In every other case it rejects with `error`, and the data stays where it is.
+ * Handles the `error` of a failed start, after its resources are closed. If the error reports
+ * corrupt data, and auto-rejoin is on, this has the cluster replace the member, moves the data
+ * aside, and resolves to the plan for a second start. In every other case it rejects with `error`,
+ * and the data stays where it is.
  */
 export async function replaceCorruptMember(
   prepared: Prepared,

@@ -10,7 +10,10 @@ import { warnOfCluster } from './preconditions.ts';
 /** How long calls in flight may continue when the member stops. */
 const SHUTDOWN_GRACE_MS = 2000;
 
-/** What `Server` needs of a running member. The other results of the phases can then be freed. */
+/**
+ * The parts of a running member that `Server` uses. It keeps only these, so that the other results
+ * of the start phases can be garbage collected.
+ */
 export interface Served {
   readonly attempt: Joined['attempt'];
   readonly listeners: Joined['listeners'];
@@ -19,6 +22,7 @@ export interface Served {
   readonly services: ClientServices;
 }
 
+/** `joined` is the result of phase 5 (`member.ts`). Resolves once the client port is served. */
 export async function serve(joined: Joined): Promise<Served> {
   const { attempt, listeners, member, transport } = joined;
   let isStarting = true;
@@ -36,6 +40,10 @@ export async function serve(joined: Joined): Promise<Served> {
   return { attempt, listeners, member, transport, services };
 }
 
+/**
+ * Waits until the member may serve clients: it is published, the features have started, and auth is
+ * enabled if the flags ask for that. HTTP probes are served meanwhile.
+ */
 async function prepareForClients(
   joined: Joined,
   opened: { services: ClientServices; features: Features; handlers: PortHandlers },
@@ -44,7 +52,9 @@ async function prepareForClients(
   const { services, features, handlers } = opened;
   const wait = (step: Promise<unknown>): Promise<unknown> =>
     awaitPeers(joined, step, handlers.metricsHttp);
-  // The console starts early, to show why a member has no quorum, unless that would bypass auth.
+  // The console is served before the member has a quorum, so that it can show why there is none.
+  // But if `rootPasswordFile` is about to enable auth, the console waits for that, or it would be
+  // open to callers without a login.
   const awaitsAuth = config.rootPasswordFile !== '' && !member.auth.isEnabled;
   if (!awaitsAuth) features.serveConsole();
   await wait(member.published);
@@ -57,26 +67,33 @@ async function prepareForClients(
   if (awaitsAuth) features.serveConsole();
 }
 
-/** Adds the first steps of a stop. The earlier phases have added the rest: peers, raft and files. */
+/**
+ * Pushes the first steps of a graceful shutdown onto the close stack. The steps that the earlier
+ * phases have pushed run afterwards, and stop the peer transport, stop raft and close the files.
+ */
 function pushShutdown(
   { attempt, listeners, member }: Joined,
   services: ClientServices,
   { all }: Features,
 ): void {
   const inOrder = [
-    // While peers and clients are still served, so that the cluster needs no election.
+    // 1. Transfer leadership while peers and clients are still served, so that the cluster does not
+    // have to wait for an election timeout.
     () => member.handOver(),
-    // Watches never complete. Ending them makes their clients fail over.
+    // 2. Stop accepting connections, and close long-lived streams such as watches. They would never
+    // complete by themselves, and closing them makes their clients fail over.
     () => {
       listeners.stopAccepting();
       services.leaderWatch.stop();
       for (const feature of all) feature.endCalls?.();
       services.calls.endAll();
     },
+    // 3. Let the calls in flight complete, then close all connections.
     () => listeners.close(SHUTDOWN_GRACE_MS),
-    // No call is left, so the backup gets the last write, and the request logs the last line.
+    // 4. Close the features and the services. No call is in flight now, so the backup includes the
+    // last write, and the request and audit logs include the last call.
     () => Promise.all([...all.map((one) => one.close?.(attempt.isCrash)), services.close()]),
   ];
-  // The stack closes in reverse.
+  // The stack runs its steps in reverse order, so the first step is pushed last.
   for (const step of inOrder.reverse()) attempt.stack.push(step);
 }

@@ -40,7 +40,7 @@ export interface Stored extends Planned {
   readonly storage: OpenedStorage;
   readonly log: LogWriter;
   readonly disk: DiskMeters;
-  /** Undefined without resident reads. */
+  /** Lets the main thread read values that are in the OS page cache; undefined if that is off. */
   readonly pageCache: PageCache | undefined;
   /** The peers of a new member, whose conf changes may not be in its log yet. */
   readonly others: readonly ClusterMember[];
@@ -68,7 +68,7 @@ export async function openDataDirectory(planned: Planned): Promise<Stored> {
     return reads.pageCache;
   });
   const disownBackend = stack.push(() => opened.backend.close());
-  // Again, for a new member, whose WAL did not exist before.
+  // A second attempt, because a new member had no WAL to lock at the first.
   lock.acquire();
   guardV2Backups(planned, opened.snapshotDirectory);
   logOpened(planned, opened);
@@ -152,7 +152,8 @@ function guardV2Backups({ config, attempt, logger }: Planned, directory: string)
   const ports = { files: new NodeFileSystem(config), logger: logger.named('storage') };
   if (config.enableV2)
     ports.logger.warn('etcdctl backup does not copy v2 keys of etcd-ts; use etcdctl snapshot save');
-  // With a database file beside the WAL, `etcdctl backup --with-v3` works and must keep working.
+  // No guard if `member/snap/db` is written periodically: `etcdctl backup --with-v3` works then,
+  // and must keep working.
   setV2BackupGuard(directory, config.enableV2 && config.writeDbIntervalMs === 0, ports);
   attempt.stack.push(() => setV2BackupGuard(directory, false, ports));
 }
@@ -172,7 +173,10 @@ function logOpened({ config, logger: serverLogger }: Planned, storage: OpenedSto
   checkDisk(walDirectory(config), slowDiskThresholdMs, { files, logger, clock: realClock });
 }
 
-/** The flags about the initial cluster apply only to a member whose log is still empty. */
+/**
+ * Bootstraps an empty WAL, or applies `--force-new-cluster` to an existing one. The initial cluster
+ * flags are used only for an empty WAL.
+ */
 async function beginLog(
   { config, logger, bootstrapPlan }: Planned,
   opened: OpenedStorage,

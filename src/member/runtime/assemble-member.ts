@@ -1,12 +1,16 @@
 /**
- * Creates the parts of a member, each with what it uses. A part that is passed by name is finished.
- * One that is created further down is reached through a callback, which no constructor may call. These are the cycles:
+ * Creates the parts of a member, and passes each its dependencies. A dependency that is passed
+ * directly is already constructed. One that is created further down is reached through a callback,
+ * which no constructor may call. The callbacks break these dependency cycles:
  *
- * - `raft` reads old entries through `walCatchUp`, which consults the later parts before it sends any.
- * - `node` drives `writes`, `state`, `health` and `leases`, and they wake it.
+ * - `raft` reads old entries through `walCatchUp`, which consults `state`, `health` and
+ *   `divergence` before it sends any.
+ * - `node` drives `writes`, `state`, `health` and `leases`, and they wake `node`.
  * - `transport` delivers to `node`, `state` and `leadership`, and the parts send through it.
- * - `health` observes `writes` and `state`, which hold back while it reports a fault.
- * - `state` applies entries within `quota`, and completes `writes`. Both read the state.
+ * - `health` observes `writes` and `state`. While it reports a fault, `writes` proposes nothing (if
+ *   cut off), and `state` sends no snapshot (if diverged).
+ * - `state` checks `quota` and completes `writes` when it applies an entry. `quota` in turn reads
+ *   the size of `state`, and proposes its alarm through `writes`.
  */
 
 import type { MemberId, Term } from '../../base/ids.ts';
@@ -64,7 +68,10 @@ export interface MemberParts {
   readonly divergence: DivergenceCheck;
 }
 
-/** What `Member` gives its parts. Its `scheduler` and `fatal` halt it, unlike the injected ones. */
+/**
+ * What `Member` provides to its parts. Unlike their counterparts in `MemberPorts`, this `fatal`
+ * halts the member, and so does an exception in a task of this `scheduler`.
+ */
 export interface MemberHooks extends Pick<MemberPorts, 'scheduler' | 'fatal'> {
   readonly events: MemberEvents;
   readonly conditions: HealthConditions;
@@ -125,7 +132,8 @@ export function assembleMember(
 
   const raft: Raft = memberRaft(options, storage, { compacted: walCatchUp, logger, random });
   const ids = new RequestIds(storage.member, clock.wallMs());
-  // Before the listener of `peers`, which disconnects the removed leader.
+  // Must be registered before the listener of `peers`, which disconnects a removed leader:
+  // `leaderRemoved` needs the transport to still know that peer.
   events.reconfigured.on(() => (isLeaderRemoved() ? node.leaderRemoved() : undefined));
 
   const writes: Writes = new Writes(options, {

@@ -1,7 +1,8 @@
 /**
  * What happens inside a member. A part subscribes to the events that it needs, so it depends
- * neither on the part that emits them nor on the whole member. Listeners run synchronously.
- * An event that only one part needs is a call in `assemble-member.ts` instead, if that builds the part.
+ * neither on the part that emits them nor on the whole member. Listeners run synchronously. If only
+ * one part needs an event, and `assemble-member.ts` creates that part, it gets a direct callback
+ * there instead.
  */
 import type { Term } from '../../base/ids.ts';
 import type { Entry } from '../../pb/index.ts';
@@ -37,6 +38,9 @@ export class MemberEvents {
   readonly servingChanged: Signal<boolean> = new Signal();
   /** The member has begun or ceased to redirect its clients, or does so for another cause. */
   readonly redirectionChanged: Signal = new Signal();
-  /** Emitted at each tick while the member redirects. A signal, since the API is built after the member. */
+  /**
+   * Emitted at each tick while the member redirects. Only the API listens, but it is created after
+   * the member, and so cannot be given a direct callback.
+   */
   readonly redirecting: Signal = new Signal();
 }

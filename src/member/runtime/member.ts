@@ -187,7 +187,7 @@ export class Member implements MemberView {
     this.removal = parts.removal;
     this.quota = parts.quota;
     this.reconfiguration = parts.reconfiguration;
-    // The `MemberView` is complete now. What follows uses it as the services do.
+    // All fields of `MemberView` are set now, so the parts below can use `this` as the services do.
     this.shared = new ThreadMirror(this, events);
     const publisher = new Publisher({ requestTimeoutMs: requestTimeoutMs(options) }, this, {
       scheduler,
@@ -224,7 +224,10 @@ export class Member implements MemberView {
     return new EtcdComparison(options, { ...ports, member: this, activeSince, events, conditions });
   }
 
-  /** A member that lacks restored data lacks the cluster version too, until it is repaired. */
+  /**
+   * Resolves once this member is outvoted. `published` then stops waiting for the cluster version:
+   * a member that lacks its cluster's restored data also lacks that version, until it is repaired.
+   */
   #whenOutvoted(): Promise<void> {
     return new Promise((resolve) => {
       const check = (): void => (this.divergence.isDiverged ? resolve() : undefined);
@@ -371,8 +374,8 @@ export class Member implements MemberView {
 
   /**
    * Stops raft, flushes the applied state and closes all files. Rejects if the backend or the WAL
-   * cannot be written; acknowledged writes are in the WALs of a quorum, and are not lost. A positive
-   * `writeDbAtStopTimeoutMs` also writes `member/snap/db` for etcd, within that time.
+   * cannot be written; acknowledged writes are in the WALs of a quorum, and are not lost. A
+   * positive `writeDbAtStopTimeoutMs` also writes `member/snap/db` for etcd, within that time.
    */
   stop({
     writeDbAtStopTimeoutMs = 0,
@@ -402,7 +405,7 @@ export class Member implements MemberView {
       this.redirection.start();
       this.leadership.start();
       if (options.divergenceCheck) this.etcdComparison.start(periodic);
-      // Entries that a start replays are not recent writes.
+      // Sampling starts only now, so that the entries replayed at startup do not count as writes.
       periodic.atFixedRate(this.tasks.usage, { runsNow: true });
     });
   }

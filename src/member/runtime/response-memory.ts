@@ -1,11 +1,13 @@
 /**
- * The owner of the memory for responses: ranges in progress, watch backlogs, and the client buffers.
- * A long response stays in memory if it fits, and is otherwise spooled to disk. If that fails, it
- * waits here while the client buffers are full, so that no stream has to be reset.
+ * The owner of the memory for responses: ranges in progress, watch backlogs, and the client
+ * buffers. A long response stays in memory if it fits, and is otherwise spooled to disk. If
+ * spooling fails, the response waits here while the client buffers are full, so that no stream has
+ * to be reset.
  *
  * Smaller responses can use extra headroom, so that they do not wait for a large one that is being
  * read. The transport resets stalled streams within seconds, so buffers that stay full for longer
- * belong to slow readers. These must not block other clients, so the limit is raised temporarily.
+ * belong to clients that do read, but slowly. They must not block other clients, so the limit is
+ * raised temporarily.
  */
 
 import type { Clock } from '../../base/ports/clock.ts';
@@ -21,11 +23,17 @@ export const POLL_MS = 5;
 export const FULL_WAIT_MS_MAX = 7000;
 /** The longest that a slice of a write waits for its spool, since it blocks all other writes. */
 export const WRITE_WAIT_MS_MAX = 100;
-/** Fraction of `bytesMax` that is the headroom, and that a raised limit leaves free. */
+/**
+ * The headroom for small responses, as a fraction of the client buffers' `bytesMax`. A raised limit
+ * also leaves this much free.
+ */
 const HEADROOM_FRACTION = 1 / 4;
-/** Watch backlogs may take this fraction, as far as the client buffers leave the headroom free. */
+/**
+ * Watch backlogs may take this fraction of `bytesMax`, but only while they and the client buffers
+ * together leave the headroom free.
+ */
 const BACKLOG_FRACTION = 1 / 4;
-/** The fraction of the `ranges` share that is reserved for pages. */
+/** The fraction of the `ranges` share that is reserved for gets and ranges with a small limit. */
 const PAGES_FRACTION = 1 / 4;
 
 export interface ResponseMemoryPorts {
@@ -51,13 +59,14 @@ export class ResponseMemory implements ResponseRoom {
   });
   readonly #ports: ResponseMemoryPorts;
   readonly #spoolPorts: SpoolPorts = {
-    // Doubled, since cached values are copied for a connection thread, and small responses need space.
+    // A response counts twice: cached values are copied when they pass to a connection thread, and
+    // space must remain for small responses.
     fitsInMemory: (bytes) => this.#ports.buffers.bytes + 2 * bytes <= this.#unreadBytesMax,
     createFile: () => this.#ports.files.create(),
   };
   /** In order of arrival. While there are any, a poll is scheduled. */
   readonly #waiting = new Set<Waiting>();
-  /** The spools of writes that are too far ahead of the disk. */
+  /** The pending disk writes of those write responses whose spool has fallen too far behind. */
   readonly #writing = new Set<Promise<void>>();
   #unreadBytesMax = 0;
   #limitBytes = 0;
@@ -91,7 +100,7 @@ export class ResponseMemory implements ResponseRoom {
   }
 
   spool(isForWrite: boolean = false): Spool {
-    // A read waits for its spool by itself, and must not delay apply.
+    // Only a write's spool applies backpressure to apply. A read waits for its own spool.
     if (!isForWrite) return new Spool(this.#spoolPorts);
     const onBacklog = (written: Promise<void>): void => {
       this.#writing.add(written);

@@ -11,7 +11,7 @@ import type { PeriodicTasks } from './periodic-tasks.ts';
 const SWEEP_MS = 200;
 /** Interval between measurements of the backend's size on disk. */
 const MEASURE_MS = 5000;
-/** The age from which applied entries may leave memory. */
+/** Interval between calls of `LogSnapshots.trimOld`, and so the age at which an entry is old. */
 const TRIM_MS = 5000;
 /** Interval between removals of obsolete WAL and snapshot files. */
 const PURGE_MS = 30_000;

@@ -1,6 +1,6 @@
 /**
- * Reports the restore window of the continuous backup. It lists the backup location from this member,
- * so it also works without a leader, when a restore is most likely to be needed.
+ * Reports the restore window of the continuous backup. It lists the backup location from this
+ * member, so it also works without a leader, when a restore is most likely to be needed.
  */
 import { resolve } from 'node:path';
 import { hexId } from '../../../member/cluster/member.ts';
@@ -49,12 +49,13 @@ export class RestoreWindow {
   }
 
   /**
-   * Picks this cluster's history. The location may also hold backups of other clusters, and of clones
-   * with the same cluster ID. So the name of the series that this cluster writes decides, and the
-   * cluster ID is used only while this member does not know that name.
+   * Picks this cluster's history from all those at the backup location: the one that contains the
+   * series to which the cluster is writing. The cluster ID is only a fallback, for a member that
+   * does not know that series, because a clone of this cluster can have the same ID.
    */
   #ownHistory(histories: History[]): History | undefined {
-    // Without a known series, this is the last archived index, a number.
+    // `head` names the current series. If this member knows none, `head` is only a number: the last
+    // archived raft index.
     const head = parseHead(this.#log.describe(HEAD_REQUEST));
     if (typeof head === 'object')
       return histories.findLast(({ chain }) => chain.some(({ name }) => name === head.series));

@@ -16,7 +16,10 @@ import type { ClusterMember } from '../../cluster/member.ts';
 import type { CallPeer } from '../peers/call-peer.ts';
 import type { Headroom } from './replay-budget.ts';
 
-/** A longer tail is not reported. Keeps the response far below a peer response's limit of 1 MiB. */
+/**
+ * A follower with a longer tail reports none. This keeps the response far below the limit for peer
+ * responses, 1 MiB.
+ */
 const TAIL_ENTRIES_MAX = 20_000;
 
 /** The response, as JSON. The names are on the wire, and must not change. */
@@ -33,7 +36,7 @@ export interface LogTailPorts {
   readonly headroom: () => Headroom;
 }
 
-/** The follower's side. */
+/** Serves the peer request `log-tail` on a follower. */
 export class LogTail {
   readonly #ports: LogTailPorts;
   #isReading = false;
@@ -42,7 +45,10 @@ export class LogTail {
     this.#ports = ports;
   }
 
-  /** A {@link TailReport}, or an empty text if this log has no request to show. */
+  /**
+   * Resolves to a {@link TailReport} as JSON, or to an empty string if the follower can prove
+   * nothing: its raft log has no request, or the tail is too long.
+   */
   async report(): Promise<string> {
     const { raft, headroom } = this.#ports;
     const { base, commitIndex: commit } = raft;
@@ -61,7 +67,10 @@ export class LogTail {
     return JSON.stringify({ ...headroom(), commit, first, tail } satisfies TailReport);
   }
 
-  /** The last compacted entry, if the WAL has it. One read at a time, in case the disk hangs. */
+  /**
+   * Reads from the WAL the entry just before the in-memory raft log; empty if it is unavailable.
+   * Only one read is in flight at a time, so that reads do not pile up on a hung disk.
+   */
   async #readBase(): Promise<Entry[]> {
     const { raft, source } = this.#ports;
     const { base } = raft;
@@ -101,8 +110,8 @@ export async function askLogTail(
 }
 
 /**
- * Whether the follower's log, as far as raft will keep it, is the leader's and holds a request.
- * `own` has the leader's entries by index.
+ * Whether the reported tail proves a shared history: every entry of it that raft will keep equals
+ * the leader's, and at least one of them is a request. `own` has the leader's entries by index.
  */
 export function sharesHistory(
   { commit, first, tail }: TailReport,

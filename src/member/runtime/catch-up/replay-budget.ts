@@ -1,4 +1,7 @@
-/** Decides whether replaying entries is cheaper than a snapshot, and fits the follower. */
+/**
+ * Decides whether a lagging follower should replay entries instead of receiving a snapshot. The
+ * replay must be cheaper, and must fit within the follower's quota and memory budget.
+ */
 import type { LogIndex } from '../../../base/ids.ts';
 import type { Entry } from '../../../pb/index.ts';
 import { RAFT_DEFAULTS } from '../../../raft/index.ts';
@@ -7,18 +10,24 @@ import { spaceCost } from '../../apply/space-cost.ts';
 import type { MemoryPlan } from '../../config/memory-plan.ts';
 
 /**
- * The cost of an entry apart from its data: it takes a follower as long as this many bytes of a
- * snapshot, and nearly as much memory while it waits to be applied.
+ * The fixed cost of an entry, in addition to its data. Applying an entry takes a follower as long
+ * as installing this many bytes of a snapshot, and a queued entry takes nearly this much memory.
  */
 const ENTRY_COST_BYTES = 1024;
 /** etcd replays this many entries however small its database is: a snapshot has fixed costs too. */
 const FREE_ENTRIES = 5000;
-/** Of the memory that the key index leaves: for the entries' data, and again for their overhead. */
+/**
+ * The share of the follower's free memory (its budget minus the key index) that the data of the
+ * replayed entries may take. Their fixed costs may take the same share again.
+ */
 const MEMORY_SHARE = 1 / 4;
 
-/** The most that a follower can replay. All are finite, since they travel as JSON. */
+/** The most that a follower can replay. All fields are finite, since JSON has no Infinity. */
 export interface Headroom {
-  /** In {@link spaceCost}. Compactions among the entries give none back: they lag behind a replay. */
+  /**
+   * The free backend quota, as {@link spaceCost} counts it. A compaction among the replayed entries
+   * is not credited, because it frees its space more slowly than the replay proceeds.
+   */
   readonly quotaBytes: number;
   readonly dataBytes: number;
   readonly entries: number;
@@ -38,7 +47,7 @@ export function headroomOf(
   };
 }
 
-/** Adds up the entries of one catch-up. */
+/** Adds up the cost of the entries that one follower would have to replay. */
 export class ReplayBudget {
   /** The entries up to this index are counted already, or the follower has them. */
   countedIndex: LogIndex = 0;
@@ -48,7 +57,10 @@ export class ReplayBudget {
   #dataBytes = 0;
   #quotaBytes = 0;
 
-  /** Without `headroom`, etcd would send these entries too, and only their size counts. */
+  /**
+   * `headroom` is omitted for a follower that lags so little that etcd would send it entries too.
+   * Their total size is then the only limit.
+   */
   constructor(snapshotBytes: number, headroom?: Headroom) {
     this.#snapshotBytes = snapshotBytes;
     this.#headroom = headroom;

@@ -9,13 +9,19 @@ import type { Logger } from '../../../base/ports/logger.ts';
 import { runningMsSince } from '../../../base/running-time.ts';
 import { hexId } from '../../cluster/member.ts';
 
-/** Election timeouts for which the quorum must lack the follower. Another voter may be restarting. */
+/**
+ * During a tie, the snapshot is sent anyway once the cluster has needed this follower for its
+ * quorum for this many election timeouts. A shorter outage may just be another voter's restart.
+ */
 const NEEDED_TIMEOUTS = 5;
-/** The interval between attempts to send entries after all, each of which can scan the WAL. */
+/**
+ * While a snapshot is withheld, the interval between attempts to send entries instead. Each attempt
+ * can scan the WAL.
+ */
 export const HOLD_RETRY_MS = 10_000;
 
 /**
- * The states that docs/corruption.md draws.
+ * How far this member's state can be trusted; docs/corruption.md has the state diagram.
  *
  * - `tied`: the divergence check has found a tie. The member keeps serving.
  * - `tiedAndRejecting`: auto-repair has found a tie, so the member rejects clients.
@@ -40,7 +46,7 @@ export interface SnapshotHoldPorts {
   readonly logger: Logger;
 }
 
-/** For one follower that needs a snapshot. */
+/** Decides whether the snapshot that one follower needs is sent or withheld. */
 export class SnapshotHold {
   readonly #to: MemberId;
   readonly #ports: SnapshotHoldPorts;
@@ -52,7 +58,7 @@ export class SnapshotHold {
     this.#ports = ports;
   }
 
-  /** `retry` also withholds the snapshot. */
+  /** `retry` means: withhold the snapshot, and try again to send entries instead. */
   decide(): 'send' | 'withhold' | 'retry' {
     const { isNeeded, electionTimeoutMs, clock, logger } = this.#ports;
     const trust = this.#ports.trust();

@@ -40,13 +40,19 @@ interface Feed {
   readonly activeSince: number | undefined;
   /** From this index on, the follower's log is known to be this leader's. */
   provenIndex: LogIndex;
-  /** The entries after this index are not sent. Each response would otherwise cause a scan. */
+  /**
+   * A request for the entries after this index has been rejected. Without this record, each
+   * response of the follower would cause another scan of the WAL.
+   */
   refusedIndex?: LogIndex;
-  /** Set from the peer request until its response is verified. */
+  /** `asking` while the request `log-tail` is in flight, then its response until it is verified. */
   report?: TailReport | 'asking' | undefined;
   hold?: SnapshotHold;
   budget?: ReplayBudget;
-  /** Unset during a read: a scan changes the log, so nothing may be served from it meanwhile. */
+  /**
+   * The follower's view of the WAL. Unset during a read, because a scan modifies the `StoredLog`,
+   * and nothing may be served from it meanwhile.
+   */
   log?: StoredLog | undefined;
   /** The result of the last read. */
   entries?: readonly Entry[];
@@ -59,7 +65,10 @@ type Result = ReturnType<CompactedLog['after']>;
 export class WalCatchUp implements CompactedLog {
   readonly #ports: WalCatchUpPorts;
   readonly #feeds = new Map<MemberId, Feed>();
-  /** When the read in flight began. There is only one, so a hung disk takes one pool thread. */
+  /**
+   * When the WAL read in flight began or last made progress. Only one read runs at a time, so a
+   * hung disk blocks only one thread of libuv's pool.
+   */
   #readingSinceMs: number | undefined;
 
   constructor(ports: WalCatchUpPorts) {
@@ -83,9 +92,10 @@ export class WalCatchUp implements CompactedLog {
     const hold = (feed.hold ??= new SnapshotHold(to, this.#ports));
     const decision = hold.decide();
     if (decision === 'retry') this.#feeds.set(to, { to, activeSince, provenIndex: Infinity, hold });
-    // Raft asks again at each response to a heartbeat.
+    // `loading` sends no snapshot. Raft calls again at the follower's next heartbeat response.
     if (decision !== 'send') return 'loading';
-    // The snapshot has this history. A follower that had to prove that might get one after another.
+    // The snapshot gives the follower this leader's history, so it needs no proof from here on. If
+    // it had to prove that, it might be sent one snapshot after another.
     const provenIndex = this.#ports.raft().appliedIndex;
     this.#feeds.set(to, { to, activeSince, provenIndex, refusedIndex: index });
     return undefined;
@@ -104,14 +114,18 @@ export class WalCatchUp implements CompactedLog {
     this.#feeds.clear();
   }
 
-  /** In bytes. No saving is worth a snapshot of a state that may have diverged. */
+  /**
+   * The cost of a snapshot, in bytes. Infinite while this leader's state may have diverged: entries
+   * are then preferred, however many there are.
+   */
   get #snapshotCost(): number {
     return this.#ports.trust() === 'trusted' ? this.#ports.snapshotBytes() : Infinity;
   }
 
   #serve(feed: Feed, index: LogIndex): Result {
     const { catchUpFloor, unprovenFloor } = this.#ports.floors();
-    // A member without a log needs a snapshot: the log of a restored cluster lacks its first data.
+    // A follower with an empty log needs a snapshot: after a restore, the restored data is in no
+    // entry of the raft log.
     if (index === 0 || index === feed.refusedIndex) return undefined;
     if (index < catchUpFloor && this.#ports.trust() === 'trusted') return undefined;
     if (index < Math.max(catchUpFloor, unprovenFloor) && index < feed.provenIndex)
@@ -173,7 +187,7 @@ export class WalCatchUp implements CompactedLog {
     const { first, commit, tail } = report;
     const budget = new ReplayBudget(this.#snapshotCost, report);
     budget.countedIndex = commit;
-    // Memory first: it may be compacted during the scan.
+    // Collect the in-memory entries first, because raft may compact them during the WAL scan.
     const own = new Map<LogIndex, Entry>();
     for (let at = Math.max(first, base.index + 1); at <= lastIndex; at++) {
       const entry = raft.entryAt(at) as Entry;

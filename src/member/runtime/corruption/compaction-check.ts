@@ -53,7 +53,7 @@ export class CompactionCheck {
     logger.info('finished compaction hash check', { 'number-of-hashes-checked': checkedCount });
   }
 
-  /** Compares the replies for one compaction. Returns true if older ones need no check. */
+  /** Compares the replies for one compaction. Returns true if older compactions need no check. */
   #compare(own: RevisionHash, replies: readonly PeerReply[]): boolean {
     const compared = replies.filter((reply) => this.#isComparable(own, reply, replies.length));
     const byHash = new Map([[own.hash, [this.#ports.member.cluster.localId]]]);

@@ -55,7 +55,7 @@ export class DivergenceCheck implements PeriodicTask {
   /** The comparisons in which a peer's state differed. */
   mismatches = 0;
   readonly firstComparison: FirstComparison;
-  /** Whether the check has kept the member from serving clients ever since its start. */
+  /** True while this check has not let the member serve any client since the member started. */
   hasNeverServed: boolean;
   /** The peers whose summary differed when it was last compared. */
   readonly #unequal = new Set<MemberId>();
@@ -89,7 +89,7 @@ export class DivergenceCheck implements PeriodicTask {
     return this.firstComparison.isSettled || !this.#isEnabled;
   }
 
-  /** Empty unless this member has diverged. */
+  /** The voters that have outvoted this member; empty unless it has diverged. */
   get outvotedBy(): readonly MemberId[] {
     return this.#findings.outvotedBy;
   }
@@ -111,8 +111,9 @@ export class DivergenceCheck implements PeriodicTask {
   }
 
   /**
-   * The applied index and its summary, for the health report; undefined while anything about this
-   * state is undecided. Idle members that all report the same need no requests of their own.
+   * The applied index and its summary, for the health report. Undefined before the first
+   * comparison, and while the state is an unconfirmed copy or differs from a peer's. If all members
+   * report the same value, as in an idle cluster, they skip their `summary` requests.
    */
   get settledSummary(): string | undefined {
     const index = this.#history.lastIndex;
@@ -150,14 +151,16 @@ export class DivergenceCheck implements PeriodicTask {
   }
 
   /**
-   * To be called when the member has applied an entry of its own, and so has caught up. Resolves
-   * when the first comparison has outvoted the member, or no longer can.
+   * Starts the periodic comparisons. To be called when the member has applied an entry that it
+   * proposed itself, which shows that it has caught up. Resolves when the first comparison has
+   * outvoted the member, or no longer can.
    */
   start(periodic: PeriodicTasks): Promise<void> {
     if (!this.#isEnabled) return Promise.resolve();
     const { state, raft, provenance } = this.#ports;
     this.#hasCaughtUp = true;
-    // A new cluster has been forced from this state, perhaps by etcd or by an earlier version.
+    // With no other voter, stored findings are obsolete: a new cluster has been forced from this
+    // state, perhaps by etcd or an earlier version, which would not have cleared them.
     if (state.cluster.members.every(({ id, isLearner }) => id === raft.id || isLearner))
       this.#record(NO_FINDINGS);
     periodic.atFixedRate(this, { runsNow: true });
@@ -184,7 +187,8 @@ export class DivergenceCheck implements PeriodicTask {
     if (summary === undefined) return;
     const { machine, cluster } = state;
     const voters = cluster.members.filter(({ isLearner }) => !isLearner).map(({ id }) => id);
-    // A verdict of former members may be about another cluster. It still takes equal hashes to end it.
+    // If none of the members that outvoted this one is still a voter, their verdict may concern
+    // another cluster, so this member's vote counts again. Only equal KV hashes clear the verdict.
     const isOutvoted = this.outvotedBy.some((id) => voters.includes(id));
     const standing = standingOf(isOutvoted, this.#isCopy);
     const round = new SummaryRound({ id: raft.id, index, summary, standing, voters }, this.#ports);
@@ -246,7 +250,7 @@ export class DivergenceCheck implements PeriodicTask {
     this.#save({ installedIndex: appliedIndex });
   }
 
-  /** To be called after each response of a round. */
+  /** Updates the findings from the responses so far. To be called after each response. */
   #judge(round: SummaryRound): void {
     const { own, responses, verdict } = round;
     const differingVoters = [...verdict.differingVoters, ...round.inherited];
@@ -259,7 +263,8 @@ export class DivergenceCheck implements PeriodicTask {
       this.#ports.logger.error(CONDITIONS.mismatch.log, fieldsOf(round, found));
     for (const id of found) this.#unequal.add(id);
     for (const id of verdict.agreeing) this.#unequal.delete(id);
-    // Silence decides nothing, but a removal does, and so does a peer's own verdict.
+    // A tie with a peer ends if that peer is removed, or reports that it is outvoted. It does not
+    // end just because the peer fails to respond.
     const isOpen = (id: MemberId): boolean =>
       own.voters.includes(id) && responses.get(id)?.isDiverged !== true;
     const open = undecided.filter(isOpen);
@@ -274,7 +279,7 @@ export class DivergenceCheck implements PeriodicTask {
     );
   }
 
-  /** The peer's state that has differed is gone. */
+  /** Forgets the difference from peer `id`, whose state has since been replaced. */
   #forget(id: MemberId): void {
     this.#unequal.delete(id);
     if (this.#findings.undecided.includes(id))
@@ -290,7 +295,7 @@ export class DivergenceCheck implements PeriodicTask {
     for (const id of this.#unequal) if (!responses.has(id)) this.#unequal.delete(id);
     this.#reportDiffering();
     const others = [...responses.values()];
-    // During a tie, equal summaries may be a coincidence.
+    // No copy is confirmed while any member is in a tie: summaries could be equal by coincidence.
     const isCalm =
       countOf(this.#findings) === 0 && !others.some(({ undecided = [] }) => undecided.length > 0);
     const { copyIndex } = provenance.record;
@@ -311,7 +316,7 @@ export class DivergenceCheck implements PeriodicTask {
         undecidedStates: statesOf(undecided.map(hexId), states),
         ...(outvotedBy.length === 0 && { hasVerdictMark: false }),
       });
-    // The next periodic commit reports a failure of the backend.
+    // A backend failure can be ignored here, because the next periodic commit reports it.
     if (outvotedBy.length > 0 && !this.isDiverged) this.#markBackend().catch(() => undefined);
     this.#enforce(findings, evidence);
   }
@@ -323,7 +328,10 @@ export class DivergenceCheck implements PeriodicTask {
       this.#save({ hasVerdictMark: true });
   }
 
-  /** Nothing waits for the disk. The task that {@link start} adds logs a failure, and retries. */
+  /**
+   * Writes `change` to `provenance.json` in the background. If that fails, the periodic task from
+   * {@link start} retries, and logs the error.
+   */
   #save(change: Partial<ProvenanceRecord>): void {
     const { provenance } = this.#ports;
     if (provenance.update(change)) provenance.save().catch(() => undefined);

@@ -6,15 +6,15 @@ import type { Verdict } from './judge.ts';
 export interface Findings {
   /** The quorum that has contradicted this member's state. */
   readonly outvotedBy: readonly MemberId[];
-  /** The voters with which it is in a tie: they have differed, and no quorum has decided. */
+  /** The voters with which this member is in a tie: they differ, and no quorum has decided. */
   readonly undecided: readonly MemberId[];
 }
 
 export const NO_FINDINGS: Findings = { outvotedBy: [], undecided: [] };
 
 /**
- * Equal summaries end no finding. They omit the values, so a compare-and-swap that succeeds on one
- * side only can make them equal.
+ * Returns the findings after a comparison of summaries. Equal summaries do not clear a finding:
+ * they omit the values, so a compare-and-swap that succeeds on one side only can make them equal.
  */
 export function afterSummaries(findings: Findings, verdict: Verdict): Findings {
   const { isConfirmed, outvotedBy, differing, differingVoters } = verdict;
@@ -28,7 +28,7 @@ export function afterSummaries(findings: Findings, verdict: Verdict): Findings {
 export function afterHashes(findings: Findings, verdict: Verdict): Findings {
   const { isConfirmed, outvotedBy, agreeing } = verdict;
   if (outvotedBy.length > 0) return { outvotedBy, undecided: [] };
-  // The last voter that is left cannot confirm its own state.
+  // At least one peer must agree, so that a sole remaining voter cannot confirm its own state.
   if (isConfirmed && agreeing.length > 0) return NO_FINDINGS;
   return { ...findings, undecided: findings.undecided.filter((id) => !agreeing.includes(id)) };
 }

@@ -7,7 +7,10 @@ import type { Clock } from '../../../base/ports/clock.ts';
 import type { Scheduler } from '../../../base/ports/scheduler.ts';
 import { Timeout } from '../../../base/running-time.ts';
 
-/** Election timeouts from the start. With a quorum, an election and the comparison fit into them. */
+/**
+ * Calls that need no quorum are held until this many election timeouts after the start. If there is
+ * a quorum, that is enough for an election and the comparison.
+ */
 const LOCAL_WAIT_TIMEOUTS = 3;
 
 export interface FirstComparisonOptions {
@@ -16,7 +19,10 @@ export interface FirstComparisonOptions {
 }
 
 export interface HeldCall {
-  /** Such a call could not succeed any sooner, so it is never served before the comparison. */
+  /**
+   * If true, the call is never served before the comparison, but times out. Without a quorum it
+   * would have failed anyway.
+   */
   readonly needsQuorum: boolean;
   readonly resume: () => void;
   readonly timeOut: () => void;
@@ -38,7 +44,7 @@ export class FirstComparison {
     this.settled = new Promise((resolve) => this.#waiting.add(resolve));
   }
 
-  /** Only before {@link settle}. Returns the function that cancels the wait. */
+  /** Holds a call; not allowed after {@link settle}. Returns a function that cancels the wait. */
   hold({ needsQuorum, resume, timeOut }: HeldCall): () => void {
     const { clock, scheduler } = this.#ports;
     const cancel = (): void => {

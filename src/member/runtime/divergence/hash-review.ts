@@ -1,4 +1,7 @@
-/** Compares KV hashes when the summaries no longer show a difference that they have shown before. */
+/**
+ * Compares KV hashes once summaries that used to differ are equal again. Summaries omit the values,
+ * so only hashes can show that the difference is really gone.
+ */
 import type { Clock } from '../../../base/ports/clock.ts';
 import type { Store } from '../../../mvcc/index.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
@@ -9,7 +12,10 @@ import { type Evidence, judge, type Verdict } from './judge.ts';
 import type { SummaryRound } from './summary-round.ts';
 import { requestSummary } from './summary-rpc.ts';
 
-/** The pause after a review, as a multiple of its duration. Hashes can differ for ever. */
+/**
+ * The pause after a review, as a multiple of its duration. If the hashes keep differing, reviews
+ * repeat forever, and each makes the members scan all keys.
+ */
 const PAUSE_FACTOR = 20;
 
 export interface HashReviewPorts extends HashRoundPorts {
@@ -25,7 +31,10 @@ export class HashReview {
     this.#ports = ports;
   }
 
-  /** Reads nothing, and resolves to undefined, unless equal hashes would end one of `findings`. */
+  /**
+   * Resolves to the verdict of the KV hashes. Skips the scan, and resolves to undefined, during the
+   * pause, or if even equal hashes would clear none of `findings`.
+   */
   async run(
     { store, cluster }: { readonly store: Store; readonly cluster: Cluster },
     { own, unrefuted }: SummaryRound,
@@ -42,7 +51,8 @@ export class HashReview {
     const evidence = replies.map(async (reply): Promise<Evidence[]> => {
       const { id } = reply;
       const [peer, hash] = [cluster.member(id), comparableHash(reply, hashed)];
-      // Asked again, since the hash may be that of a snapshot which the peer has just installed.
+      // Request the peer's standing again: it may have just installed a snapshot, in which case its
+      // hash is that of a copy.
       const response = peer && (await requestSummary(callPeer, peer, own.index));
       if (hash === undefined || response === undefined) return [];
       const standing = response === 'unsupported' ? 'unknown' : response.standing;

@@ -1,4 +1,6 @@
-/** Collects this member's KV hash at its current revision, and those of its peers at that revision. */
+/**
+ * Collects this member's KV hash at its current revision, and those of its peers at that revision.
+ */
 import { CodedError } from '../../../base/coded-error.ts';
 import type { MemberId, Revision } from '../../../base/ids.ts';
 import type { Clock } from '../../../base/ports/clock.ts';
@@ -30,8 +32,9 @@ export interface HashRound {
 }
 
 /**
- * Every member that responds scans all its keys. Resolves to undefined if the local hash cannot be
- * computed now, for example because a compaction has overtaken the revision.
+ * Expensive: this member and every peer that responds scan all their keys. Resolves to undefined if
+ * the local hash cannot be computed now, for example because a compaction has overtaken the
+ * revision.
  */
 export async function collectHashes(
   { store, cluster, clock }: { store: Store; cluster: Cluster; clock: Clock },

@@ -1,17 +1,22 @@
 /**
  * Decides whose data is right, for the divergence check and for auto-repair. Pure.
  *
- * A state *prevails* if all voters have it, or a quorum of voters that count. A copy does not count,
- * or a diverged leader could send one snapshot, and outvote the only correct member of three. Nor
- * does an outvoted member, which could otherwise take over after voters are removed. Learners are
- * compared, but never counted, and a silent voter does not lower the quorum.
+ * A state *prevails* if all voters have it, or a quorum of voters that count. A member whose state
+ * is a copy (an unconfirmed snapshot) does not count: otherwise a diverged leader could send one
+ * snapshot, and then outvote the only correct member of three. An outvoted member does not count
+ * either, or its state could prevail after other voters are removed. Learners are compared, but
+ * never counted, and a silent voter does not lower the quorum.
  */
 import type { MemberId } from '../../../base/ids.ts';
 
 /**
+ * How much a member's state counts in a comparison.
+ *
+ * - `independent`: counts in full.
  * - `copy`: installed from a snapshot, and not confirmed since.
- * - `unknown`: the member cannot say, as etcd cannot. It may confirm a state, which destroys
- *   nothing, but does not count against one.
+ * - `outvoted`: a quorum has contradicted it.
+ * - `unknown`: the member does not report its standing, for example because it runs etcd. It counts
+ *   towards confirming a state, which destroys no data, but not towards outvoting one.
  */
 export type Standing = 'independent' | 'copy' | 'outvoted' | 'unknown';
 
@@ -24,7 +29,10 @@ export interface Party {
 export interface Evidence extends Party {
   /** `unproven` if nothing comparable was obtained. */
   readonly relation: 'same' | 'differs' | 'unproven';
-  /** Identifies the peer's state, if that may outvote this member's. Equal states have equal IDs. */
+  /**
+   * Identifies the peer's state: equal states have equal IDs. Set only if that state is eligible to
+   * outvote this member's.
+   */
   readonly stateId?: string | undefined;
 }
 
@@ -54,7 +62,8 @@ export function judge(
   const prevails = (parties: readonly Party[], counted: readonly Standing[]): boolean => {
     const votes = voting(parties);
     const countedVotes = votes.filter(({ standing }) => counted.includes(standing));
-    // Without this, a cluster that grew from one member by snapshots could never confirm a copy.
+    // If all voters agree, copies count too. Otherwise a cluster that grew from one member by
+    // snapshots could never confirm a copy.
     const isUnanimous = votes.length > 0 && votes.length === voters.length;
     return isUnanimous || 2 * countedVotes.length > voters.length;
   };

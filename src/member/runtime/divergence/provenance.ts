@@ -37,17 +37,25 @@ export interface ProvenanceRecord {
    * volume is not mounted looks wiped to itself, so its peers keep this evidence for it.
    */
   readonly mountPoints: Readonly<Record<string, readonly string[]>>;
-  /** The `copyIndex` of a copy whose summary has been confirmed. Its values have not. */
+  /**
+   * Equals `copyIndex` once the divergence check has confirmed the copy's summary. A summary omits
+   * the values, so `copyIndex` itself stays set until KV hashes confirm those too.
+   */
   readonly confirmedCopyIndex?: LogIndex;
-  /** The {@link Findings} of the divergence check. Earlier versions keep them, and ignore them. */
+  /** The {@link Findings} of the divergence check. Earlier versions preserve but ignore them. */
   readonly outvotedBy?: readonly string[];
   readonly undecided?: readonly string[];
   /** The states with which this member is in a tie, for `undecided` and for `dissenters`. */
   readonly undecidedStates?: TiedStates;
   readonly dissenterStates?: TiedStates;
-  /** The index of the last snapshot that was installed. `copyIndex` is set before the install. */
+  /**
+   * The index of the last snapshot that was installed. Unlike `copyIndex`, it is set only after the
+   * install.
+   */
   readonly installedIndex?: LogIndex;
-  /** Whether the backend that `outvotedBy` is about has been given its mark (`verdict-mark.ts`). */
+  /**
+   * Whether the verdict in `outvotedBy` has also been marked in the backend (`verdict-mark.ts`).
+   */
   readonly hasVerdictMark?: boolean;
 }
 
@@ -70,9 +78,10 @@ export class Provenance {
    */
   admitSnapshot: () => Promise<void> = () => Promise.resolve();
   /**
-   * The highest revision that the member can have served before its start, if a majority of the voters
-   * had reached it then. Not saved.
-   * A member that was restored alone replays the log on top of it, and so gets ahead.
+   * The highest revision that this member can have served before it started. Set only if a majority
+   * of the voters had reached that revision at the start, and not saved. Until the member serves a
+   * client, auto-repair uses this instead of the current revision: a member that was restored alone
+   * replays the raft log on top of the restored data, so its revision gets ahead of the cluster's.
    */
   coveredRevision: Revision | undefined;
   /** The file could not be parsed, so any findings in it are lost. */
@@ -116,8 +125,8 @@ export class Provenance {
   }
 
   /**
-   * For `--force-new-cluster`, by which an operator declares this state to be the right one. The
-   * periodic {@link save} reports a failure to write that.
+   * Clears the findings for `--force-new-cluster`, by which an operator declares this state to be
+   * the right one. A failed write is ignored here; the periodic {@link save} retries and logs it.
    */
   async clearFindings(): Promise<void> {
     if (countOf(this.findings) === 0) return;
@@ -131,10 +140,11 @@ export class Provenance {
   }
 
   /**
-   * For every received snapshot, raft's own or a repair's. The state is marked as a copy before the
-   * snapshot is stored; in the other order, a crash could leave a copy that counts as independent
-   * (HEAL-I6). A file that stays unwritable must not keep a member from catching up, so the second
-   * attempt continues with the mark in memory.
+   * To be called for every received snapshot, whether raft or a repair caused it. The state is
+   * marked as a copy before the snapshot is stored; in the other order, a crash could leave a copy
+   * that counts as independent (HEAL-I6). A file that stays unwritable must not keep a member from
+   * catching up, so after one failed write, the next snapshot is accepted with the mark only in
+   * memory.
    */
   async beforeSnapshot(index: LogIndex): Promise<void> {
     await this.admitSnapshot();

@@ -2,7 +2,10 @@
 import type { LogIndex, Revision } from '../../../base/ids.ts';
 import type { Store } from '../../../mvcc/index.ts';
 
-/** Equal on all members that have applied the same entries. The field names are on the wire. */
+/**
+ * A cheap fingerprint of the state, which is equal on all members that have applied the same
+ * entries. The field names are on the wire.
+ */
 export interface Summary {
   readonly revision: Revision;
   readonly keys: number;
@@ -10,7 +13,10 @@ export interface Summary {
   readonly digest: number;
 }
 
-/** A member that lags by more entries than this is compared once it has caught up. Takes 1 MiB. */
+/**
+ * The number of summaries that are kept, in 1 MiB. A member that lags by more entries is compared
+ * only after it has caught up.
+ */
 export const SUMMARIES_MAX = 65_536;
 
 export class SummaryHistory {

@@ -11,7 +11,10 @@ import { type Sighting, type TiedStates } from './tied-states.ts';
 
 /** A peer that has not applied the index is asked again after each of these delays. */
 const RETRY_DELAYS_MS = [5, 20, 75, 200, 700, 2000, 4000];
-/** Neither a start nor a confirmed round waits for longer delays, or a lagging peer could hold it up. */
+/**
+ * The longest retry delay that a starting member waits for, and that is still used once this
+ * member's state is confirmed. Otherwise one lagging peer could hold up the start or the round.
+ */
 const BRIEF_DELAY_MS_MAX = 700;
 
 export interface SummaryRoundPorts {
@@ -46,7 +49,10 @@ export class SummaryRound {
     return judge(this.own, this.#evidence, this.own.voters);
   }
 
-  /** The voters that may have this member's KV hash, each as if it had. */
+  /**
+   * The voters whose KV hash may equal this member's: they have the same summary, or do not support
+   * summaries. Each is listed as agreeing, which is the best case for a comparison of hashes.
+   */
   get unrefuted(): Evidence[] {
     return [...this.#evidence, ...this.#unsupported].filter(
       ({ id, relation }) => relation === 'same' && this.own.voters.includes(id),
@@ -54,8 +60,9 @@ export class SummaryRound {
   }
 
   /**
-   * The voters with which a peer that has this member's state is in a tie. A copy may lead
-   * before it has ever met them.
+   * The ties that this member inherits: the voters with which an agreeing peer is in a tie. A
+   * member that has copied that peer's state may become leader before it has compared itself with
+   * them.
    */
   get inherited(): MemberId[] {
     const { isConfirmed, agreeing } = this.verdict;
@@ -64,13 +71,13 @@ export class SummaryRound {
     return isConfirmed ? [] : others.filter((id) => named.includes(hexId(id)));
   }
 
-  /** What the peers that have this member's state know about the other sides of their ties. */
+  /** What the agreeing peers have recorded about the other side of each of their ties. */
   get inheritedStates(): TiedStates {
     const known = this.verdict.agreeing.map((id) => this.responses.get(id)?.undecidedStates);
     return Object.assign({}, ...known);
   }
 
-  /** By the peer's ID in hex. */
+  /** What this round has shown of each peer, by the peer's ID in hex. */
   get sightings(): Map<string, Sighting> {
     const { differing } = this.verdict;
     return new Map(
@@ -86,8 +93,9 @@ export class SummaryRound {
   }
 
   /**
-   * Resolves when all peers have responded or failed. After each response, `onProgress` learns
-   * whether the outstanding ones could still outvote this member.
+   * Resolves when all peers have responded or failed. Calls `onProgress` at the start and after
+   * each response. `isSettled` is true once this member is outvoted, or the responses that are
+   * still awaited could not outvote it.
    */
   async run(peers: readonly ClusterMember[], onProgress: (isSettled: boolean) => void) {
     for (const { id } of peers) if (this.own.voters.includes(id)) this.#awaited.add(id);
@@ -126,8 +134,9 @@ export class SummaryRound {
 
 function evidenceOf({ id, standing, summary, lastIndex }: PeerSummary, own: OwnSummary): Evidence {
   if (summary === undefined) {
-    // Each quorum includes a member that has a committed entry. If one lacks `own.index`, that entry
-    // is from another history, as when the others were restored while this member kept running.
+    // Every quorum has a member that holds any given committed entry. So if the logs of a whole
+    // quorum end before `own.index`, that entry is from another history, as when the others were
+    // restored while this member kept running. Such peers share one `stateId`, and can outvote it.
     const stateId = (lastIndex ?? Infinity) < own.index ? 'a shorter log' : undefined;
     return { id, standing, relation: 'unproven', stateId };
   }

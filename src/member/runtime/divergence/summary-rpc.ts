@@ -15,17 +15,20 @@ export interface SummaryResponse {
   readonly summary?: Summary | undefined;
   readonly appliedIndex: LogIndex;
   /**
-   * The end of its raft log. Omitted until it has applied an entry of its own, since a wiped or
-   * restored member may lack entries that its leader is about to send.
+   * The responder's last log index. Omitted until it has applied an entry that it proposed itself,
+   * since a wiped or restored member may lack entries that its leader is about to send.
    */
   readonly lastIndex?: LogIndex | undefined;
-  /** It has found that it differs from a quorum. */
+  /** Whether the responder has found that its state differs from that of a quorum. */
   readonly isDiverged: boolean;
-  /** Its state is an unconfirmed copy. Version 0.7 omits this, and counts as independent. */
+  /**
+   * Whether the responder's state is an unconfirmed copy. Version 0.7 omits this field, and counts
+   * as independent.
+   */
   readonly isCopy?: boolean;
-  /** The voters, in hex, with which it is in a tie. */
+  /** The IDs, in hex, of the voters with which the responder is in a tie. */
   readonly undecided?: readonly string[];
-  /** Their states, and the responder's own log. Versions up to 0.9 omit both. */
+  /** The states of those voters, and the responder's log indexes. Versions up to 0.9 omit both. */
   readonly undecidedStates?: TiedStates | undefined;
   readonly log?: LogExtent;
 }

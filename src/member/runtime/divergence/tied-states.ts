@@ -1,9 +1,9 @@
 /**
- * A tie is between two states, so it ends when the peer's is gone. This decides that from the
- * peer's raft log, for the divergence check and for auto-repair. Pure.
+ * A tie is between two states, so it ends when the peer's state is replaced. This file detects that
+ * from the peer's raft log indexes, for the divergence check and for auto-repair. Pure.
  *
- * A log never loses a committed entry that it has synced. If it ends before such an entry, the
- * peer was emptied, restored, or given an older volume. A silent or lagging peer proves nothing.
+ * A log never loses a committed entry that it has synced. If it ends before such an entry, the peer
+ * was emptied, restored, or given an older volume. A silent or lagging peer proves nothing.
  */
 import type { LogIndex } from '../../../base/ids.ts';
 
@@ -11,7 +11,7 @@ import type { LogIndex } from '../../../base/ids.ts';
 export interface LogExtent {
   readonly lastIndex: LogIndex;
   readonly syncedIndex: LogIndex;
-  /** Of the last snapshot that has replaced its state; 0 if there was none. */
+  /** The index of the last snapshot that has replaced the member's state; 0 if there was none. */
   readonly installedIndex: LogIndex;
 }
 
@@ -19,7 +19,7 @@ export interface LogExtent {
 export interface TiedState {
   /** The peer's applied index when the tie was found. */
   readonly appliedIndex: LogIndex;
-  /** How far towards that index the peer is known to have synced its log. */
+  /** The highest index that the peer is known to have synced, capped at `appliedIndex`. */
   readonly syncedIndex: LogIndex;
 }
 
@@ -32,16 +32,22 @@ export interface Sighting {
   /** Versions up to 0.9 omit it. */
   readonly log?: LogExtent | undefined;
   readonly differs: boolean;
-  /** The peer reports a tie with this member, so a state that it has received is no better. */
+  /**
+   * Whether the peer itself reports a tie with this member. If so, the tie continues even if the
+   * peer has installed a snapshot since.
+   */
   readonly reportsTie?: boolean;
 }
 
-/** Drops the states of ties that have ended. */
+/** Keeps only the states of the peers `ids`, and so drops those of ties that have ended. */
 export function statesOf(ids: readonly string[], states: TiedStates | undefined): TiedStates {
   return Object.fromEntries(Object.entries(states ?? {}).filter(([id]) => ids.includes(id)));
 }
 
-/** Of the ties with the peers `ids`, those that remain. Each has a key in the result. */
+/**
+ * Returns the ties with the peers `ids` that have not ended. Each is a key of the result, even if
+ * its state is unknown.
+ */
 export function remainingTies(
   ids: readonly string[],
   states: TiedStates | undefined,
@@ -59,7 +65,8 @@ export function remainingTies(
 
 function isGone(state: TiedState | undefined, peer: Sighting): boolean {
   const log = validLog(peer);
-  // After a crash, the applied index can go back. It proves only that a member is empty.
+  // Without log indexes, only an empty peer is known to have lost its state. A lower applied index
+  // proves nothing, since it can go back after a crash.
   if (log === undefined) return peer.appliedIndex === 0;
   if (state === undefined) return log.lastIndex === 0;
   const hasInstalled = log.installedIndex > state.appliedIndex && peer.reportsTie !== true;

@@ -1,7 +1,7 @@
 /**
- * Ties a stored verdict to the backend that it is about (DIVERGE-I4). The mark is a row of bucket
- * `own`, which no snapshot or export contains. It therefore disappears with the state, even if etcd
- * or an earlier version replaces that, and leaves `provenance.json` behind.
+ * Binds the verdict in `provenance.json` to the backend that it is about (DIVERGE-I4). The mark is
+ * a row of bucket `own`, which no snapshot or export contains. So if etcd or an earlier version
+ * replaces the backend without updating `provenance.json`, the missing mark shows that.
  */
 import { Bucket } from '../../../base/ports/backend.ts';
 import { utf8Bytes } from '../../../base/utf8.ts';
@@ -18,8 +18,8 @@ export function writeVerdictMark({ buffer }: StateData): Promise<void> {
 }
 
 /**
- * The findings with which a member starts. A backend without its mark may still have the same
- * content, so the verdict becomes a tie, which KV hashes decide.
+ * The findings with which a member starts. If the mark is missing, the backend was replaced, but
+ * its content may be the same. The verdict then becomes a tie, which KV hashes decide.
  */
 export function storedFindings({ record, findings }: Provenance, { backend }: StateData): Findings {
   const isReplaced =

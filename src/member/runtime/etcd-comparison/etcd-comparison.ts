@@ -36,8 +36,8 @@ export interface EtcdComparisonPorts extends Pick<PeerHealthPorts, 'readAtPeer'>
 }
 
 /**
- * How hashes can be compared now. `no compaction`: a scan would hurt, and this member has seen no
- * compaction. `nothing`: no connected peer runs etcd.
+ * How hashes can be compared now. `no compaction`: a scan would delay etcd's writes, and this
+ * member has seen no compaction. `nothing`: no connected peer runs etcd.
  */
 export type ComparisonMethod = 'scans' | 'compactions' | 'no compaction' | 'nothing';
 
@@ -56,7 +56,7 @@ interface Peer {
   readonly plan: HashPlan;
   /** This member's applied index at the last request. */
   appliedIndex: LogIndex;
-  /** A hash that ends at or below this revision is no news. */
+  /** The highest revision compared so far. A hash up to this revision shows nothing new. */
   comparedRevision: Revision;
 }
 
@@ -119,14 +119,17 @@ export class EtcdComparison implements PeriodicTask {
     for (const id of this.#peers.keys()) if (cluster.isRemoved(id)) this.#peers.delete(id);
     for (const id of this.differing.keys()) {
       const peer = health.peers.get(id);
-      // After its migration, the divergence check takes over.
+      // Once a peer runs etcd-ts, the divergence check compares it instead.
       if (peer === undefined || !peer.runsEtcd) this.#setDiffering(id, undefined);
     }
     const peers = this.#etcdPeers();
     return peers.length === 0 ? undefined : this.#visit(peers);
   }
 
-  /** The leader comes last: a follower's response can show that the hash is not stored yet. */
+  /**
+   * Compares this member with each of `members` that is due. The leader is asked last: if a
+   * follower turns out not to have stored the hash yet, the leader is spared a scan.
+   */
   async #visit(members: readonly ClusterMember[]): Promise<void> {
     for (const etcd of members) if (this.#peerOf(etcd.id) === undefined) await this.#meet(etcd);
     if (this.#ports.member.clock.monotonicMs() < this.#dueMs) return;
@@ -175,7 +178,8 @@ export class EtcdComparison implements PeriodicTask {
     );
     if (version === undefined) return;
     const plan = new HashPlan(this.#options, version, member.store, member.clock.monotonicMs());
-    // A finding outlives the connection, and the peer still has the equal hashes that preceded it.
+    // A finding survives a reconnect. Start from its revision, because the peer still has older
+    // hashes that are equal, and those must not clear the finding.
     const comparedRevision = this.differing.get(etcd.id) ?? 0;
     this.#peers.set(etcd.id, { activeSince, plan, appliedIndex: 0, comparedRevision });
   }
@@ -201,8 +205,9 @@ export class EtcdComparison implements PeriodicTask {
   }
 
   /**
-   * The peer's revision must be between those that this member has before and after the request. Both
-   * bounds are exact, since each side first serves a linearizable read.
+   * Compares revisions, then hashes. With equal data, the peer's revision is between this member's
+   * revisions before and after the request. Replication lag cannot break either bound, because each
+   * side first serves a linearizable read.
    */
   async #compare(etcd: ClusterMember, peer: Peer, revision: Revision): Promise<Result | undefined> {
     const { member, readAtPeer } = this.#ports;

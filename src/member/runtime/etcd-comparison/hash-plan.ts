@@ -8,12 +8,15 @@ import type { Store } from '../../../mvcc/index.ts';
 /** The revision that requests a scan at the peer's current revision. */
 export const SCAN: Revision = 0;
 
-/** A scan should take less, and all scans together at most 1% of a peer's time. */
+/** One scan should take less than this, and all scans together at most 1% of a peer's time. */
 const SCAN_MS_MAX = 100;
 const SCAN_PAUSE_FACTOR = 100;
 const PAUSE_MS_MAX = 6 * 3_600_000;
 
-/** Pessimistic estimates of etcd's speed. A compaction of 1 GB took 8 s, and 65 s on an overloaded host. */
+/**
+ * Pessimistic estimates of etcd's speed. A compaction of 1 GB took 8 s, and 65 s on an overloaded
+ * host.
+ */
 const SCAN_BYTES_PER_MS = 250_000;
 const SCAN_ROWS_PER_MS = 2500;
 const COMPACTION_BASE_MS = 5000;
@@ -35,7 +38,9 @@ export function isQuickToScan({ rowBytes, rowCount }: PlannedStore): boolean {
   return rowBytes / SCAN_BYTES_PER_MS + rowCount / SCAN_ROWS_PER_MS < SCAN_MS_MAX;
 }
 
-/** 3.5.5 to 3.5.9 store hashes too, but a wrong one after an interrupted compaction (etcd#15919). */
+/**
+ * 3.5.5 to 3.5.9 store hashes too, but a wrong one after an interrupted compaction (etcd#15919).
+ */
 function storesHashes(serverVersion: string): boolean {
   return !/^3\.(?:[0-4]\.|5\.\d(?!\d))/.test(serverVersion);
 }
@@ -45,22 +50,28 @@ export class HashPlan {
   readonly #options: HashPlanOptions;
   /** When the peer will very likely have finished all compactions. */
   #idleMs = -Infinity;
-  /** The same for those of a large database, which stays large at the peer until then. */
+  /**
+   * When the peer will very likely have finished compacting a large database. Until then, a scan
+   * may be slow there even if this member's database is already small.
+   */
   #smallMs = -Infinity;
-  /** The last compaction, if the peer will very likely store its hash. */
+  /** The revision of the last compaction, if the peer will very likely store its hash. */
   #promised: Revision | undefined;
-  /** The same for a compaction that this member has rejected as a future revision. */
+  /** Like `#promised`, for a compaction that this member has rejected as a future revision. */
   #rejected: Revision | undefined;
   #compactRevision: Revision = 0;
-  /** The newest compaction whose hash was requested. Never a rejected one, which would hide later ones. */
+  /**
+   * The newest compaction whose hash was requested. Never that of a rejected compaction: its future
+   * revision would keep later, lower ones from being requested.
+   */
   #requested: Revision = 0;
   /** The newest compaction whose hash the peer has returned. */
   #stored: Revision | undefined;
   #pausedUntilMs = -Infinity;
 
   /**
-   * `store` must have all compactions that were committed before the peer's process started. The
-   * peer has no hash of those, and may still be running the last.
+   * `store` must have applied all compactions that were committed before the peer's process
+   * started. The peer has stored no hash for them, and may still be running the last one.
    */
   constructor(options: HashPlanOptions, serverVersion: string, store: PlannedStore, nowMs: number) {
     this.#options = options;
@@ -75,39 +86,46 @@ export class HashPlan {
     this.#addCompaction(store, nowMs);
   }
 
-  /** A peer that has a write which this member lacks may have accepted this compaction. */
+  /**
+   * To be called when this member rejects a compaction as a future revision. A peer that has a
+   * write which this member lacks may have accepted it.
+   */
   noteRejected(revision: Revision, store: PlannedStore, nowMs: number): void {
     this.#rejected = nowMs >= this.#idleMs ? revision : undefined;
     this.#addCompaction(store, nowMs);
   }
 
-  /** Another peer had not stored this hash in time, so this one may lack it too. */
+  /** Stops expecting a stored hash for `revision`: another peer lacked it, so this one may too. */
   doubt(revision: Revision): void {
     if (this.#promised === revision) this.#promised = undefined;
   }
 
-  /** The revision to request from a peer that has applied all that `store` has; undefined for none. */
+  /**
+   * The revision to request from a peer that has applied all that `store` has; undefined for none.
+   */
   choose(store: PlannedStore, isFollower: boolean, nowMs: number): Revision | undefined {
     if (nowMs < this.#pausedUntilMs) return undefined;
     if (isFollower && nowMs >= this.#smallMs && isQuickToScan(store)) return SCAN;
     if (!this.#storesHashes) return undefined;
     const isPromised = nowMs >= this.#idleMs;
-    // While it is a future revision here, a peer with the same data returns an error, and does not scan.
+    // Safe to request while the revision is still in this member's future: a peer with the same
+    // data returns an error, and does not scan.
     if (isPromised && (this.#rejected ?? 0) > store.currentRevision) return this.#rejected;
     // Below its compact revision, etcd has the hash or returns an error, but never scans.
     const newest = store.compactionHashes.findLast(
       ({ revision }) =>
         revision < store.compactRevision || (isPromised && revision === this.#promised),
     );
-    // A hash that is requested again still brings the peer's current revision.
+    // If there is no new hash, request the last one again: the response has the peer's revision.
     return newest !== undefined && newest.revision > this.#requested
       ? newest.revision
       : this.#stored;
   }
 
   /**
-   * `isStored` is false after a scan or a failure. `requesters` members may each have a plan for
-   * this peer. The pause grows with the square of a slow response: 1 s leads to 17 minutes.
+   * Records a response, and pauses further requests. `isStored` is false after a scan or a failure.
+   * `requesters` is the number of members that may be sending such requests to this peer. For a
+   * slow response, the pause grows with the square of its duration: 1 s leads to 17 minutes.
    */
   noteResponse(
     revision: Revision,
@@ -132,7 +150,8 @@ export class HashPlan {
     const workMs =
       batches * (compactionSleepIntervalMs + COMPACTION_COMMIT_MS) +
       store.rowBytes / COMPACTION_BYTES_PER_MS;
-    // Not a sum: under frequent compactions, the margins of the estimates would add up for ever.
+    // A maximum, not a sum: under frequent compactions, the safety margins of the estimates would
+    // add up, and the peer would never count as idle.
     this.#idleMs = Math.max(this.#idleMs, nowMs + COMPACTION_BASE_MS + workMs);
     if (!isQuickToScan(store)) this.#smallMs = this.#idleMs;
   }

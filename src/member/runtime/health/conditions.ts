@@ -4,7 +4,10 @@
  */
 
 export interface Visibility {
-  /** Whether it fails `/readyz`, as a check of its name; or only if that also probes the quorum. */
+  /**
+   * The effect on `/readyz`, where the check is named after the condition. `with quorum` fails only
+   * a request that also checks the quorum.
+   */
   readonly readyz: 'fails' | 'with quorum' | 'passes';
   /** Whether it fails `/health`, or only appears in its `reason`. */
   readonly health: 'fails' | 'reason';
@@ -28,7 +31,7 @@ const UNREADY = { ...WARNING, readyz: 'fails', status: true, console: 'bad' } as
 
 /** Each is also a label of the metric `etcd_ts_health_condition`. */
 export const CONDITIONS = {
-  /** `/health` fails for the alarm itself, unless that is excluded. */
+  /** `/health` already fails for the NOSPACE alarm, unless the request excludes that alarm. */
   space: { ...UNREADY, log: 'the database is above its quota' },
   state: {
     ...UNREADY,
@@ -37,7 +40,10 @@ export const CONDITIONS = {
     log: 'rejecting clients, since the state may have diverged',
   },
   stall: { ...UNREADY, health: 'fails', log: 'member is stalled; its disk may hang' },
-  /** A member also redirects without a quorum, where its status must be etcd's. */
+  /**
+   * Not listed by `endpoint status`: a member also redirects when it has no quorum, and its status
+   * must then be the same as etcd's.
+   */
   redirect: {
     ...WARNING,
     readyz: 'with quorum',

@@ -1,7 +1,7 @@
 /**
  * Measures this member's disk: for how long the WAL, apply, a commit or a read has had work without
- * progress, and how long syncs take. etcd's heartbeats stop with its WAL, whereas this member's do
- * not depend on any disk.
+ * progress, and how long syncs take. An etcd leader stops sending heartbeats when its WAL hangs.
+ * This member's heartbeats do not depend on any disk, so raft alone would not notice a hang.
  */
 import { goDurationText } from '../../../base/go-duration.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
@@ -13,14 +13,15 @@ export type Stage = (typeof STAGES)[number];
 
 /**
  * Election timeouts without progress that make a stall. A backend commit gets more time: it can be
- * large, and delays no request until it blocks apply. A read may likewise be that of a scan.
+ * large, and delays no request until it blocks apply. So does a read, which may belong to a long
+ * scan.
  */
 const STALL_TIMEOUTS: Readonly<Record<Stage, number>> = { WAL: 1, apply: 1, backend: 2, read: 2 };
 /** Election timeouts that {@link DiskHealth.recentWaitMs} covers. */
 const RECENT_TIMEOUTS = 2;
 const LOG_INTERVAL_MS = 5000;
 const SYNC_SAMPLE_MS = 500;
-/** Ten seconds of writing. */
+/** The number of fsync samples that are kept. They cover ten seconds of writing. */
 const SYNC_SAMPLES_MAX = 20;
 
 /** A number that changes whenever a stage makes progress; undefined while it has no work. */
@@ -38,7 +39,10 @@ export interface SyncTotals {
 }
 
 export interface DiskHealthPorts {
-  /** `backlog` is the applied index; undefined if the raft log has no later entry. */
+  /**
+   * The current position of each stage. `backlog` is the applied index, or undefined if the raft
+   * log has no entry after it.
+   */
   readonly positions: () => Readonly<Record<Stage | 'backlog', StagePosition>>;
   readonly syncs: SyncTotals;
   readonly ticks: TickClock;
@@ -53,7 +57,9 @@ export class DiskHealth {
   blocksApply = false;
   /** For how long the oldest read has made no progress. */
   readWaitMs = 0;
-  /** The mean fsync latency in each half second of writing, oldest first. An idle disk adds none. */
+  /**
+   * The mean fsync latency in each half second of writing, oldest first. An idle disk adds none.
+   */
   readonly syncsMs: number[] = [];
   readonly #electionTicks: number;
   readonly #electionTimeoutMs: number;
@@ -110,14 +116,18 @@ export class DiskHealth {
     return 0;
   }
 
-  /** A hung fsync never shows in the totals, so the WAL's wait stands in for it. */
+  /**
+   * Samples the mean fsync latency. A hung fsync never completes, and so is missing from the
+   * totals; the time that the WAL has been waiting is recorded instead.
+   */
   #sampleSyncs(walWaitMs: number): void {
     const { ticks, syncs } = this.#ports;
     const { count, sum, at, previousAt } = this.#sampled;
     if (ticks.msSince(at) < SYNC_SAMPLE_MS) return;
     this.#sampled = { count: syncs.count, sum: syncs.sum, at: ticks.now, previousAt: at };
     const totalMs = 1000 * (syncs.sum - sum);
-    // An fsync that spans a pause measures the pause, and may complete one sample later.
+    // Skip a sample that a pause of the process has inflated. An fsync that spans the pause may
+    // complete one sample later, so pauses during the previous sample count too.
     if (syncs.count > count && ticks.pausedMsSince(previousAt) > totalMs / 2) return;
     if (syncs.count > count) this.syncsMs.push(totalMs / (syncs.count - count));
     else if (walWaitMs >= SYNC_SAMPLE_MS) this.syncsMs.push(walWaitMs);

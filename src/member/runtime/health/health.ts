@@ -34,7 +34,10 @@ export type HealthPorts = Omit<DiskHealthPorts & SelfCheckPorts, 'ticks' | 'disk
     readonly clock: Clock;
   };
 
-/** Long enough for an overloaded peer. While the read waits, the peer counts as reachable. */
+/**
+ * The timeout of a linearizable read that probes a peer. It is long enough for an overloaded peer,
+ * which counts as reachable while the read waits.
+ */
 export function peerReadTimeoutMs(options: Parameters<typeof electionTimeoutMs>[0]): number {
   return 2 * electionTimeoutMs(options);
 }
@@ -79,7 +82,7 @@ export class Health {
       disk: this.disk,
     });
     this.stateCondition = new StateCondition(ports);
-    // The reads so far may predate the new leader.
+    // Reset each peer's count of successful reads, which may predate the new leader.
     ports.events.roleChanged.on(() => this.peers.forEach((peer) => (peer.reads = 0)));
   }
 
@@ -93,7 +96,8 @@ export class Health {
   get report(): Required<Omit<PeerReport, 'leadership' | 'summary'>> {
     const { raft, state } = this.#ports;
     const { rejectsClients } = this.stateCondition;
-    // A ping can take two round trips, so distant members are briefly `isCutOff` without any fault.
+    // More lenient than `SelfCheck.isCutOff`: a ping can take two round trips, so that flag is
+    // briefly true on a distant member that has no fault.
     const isCutOff = this.self.silenceMs >= this.#options.electionTimeoutMs / 2;
     return {
       waitMs: rejectsClients ? Infinity : this.disk.recentWaitMs,
@@ -112,8 +116,9 @@ export class Health {
   }
 
   /**
-   * False if a member is known to be cut off or stalled, or not to have synced what was committed an
-   * election timeout ago. Without a report, as of etcd, only a leader knows the latter.
+   * False if a member is known to be cut off or stalled, or not to have synced what was committed
+   * an election timeout ago. For a peer that sends no report, such as etcd, only a leader can check
+   * the synced index, by the peer's match index.
    */
   keepsUp(id: MemberId): boolean {
     const { raft } = this.#ports;
@@ -130,18 +135,26 @@ export class Health {
     return peer?.responds === true && (peer.diskWaitMs ?? 0) < this.#options.electionTimeoutMs;
   }
 
-  /** Whether a quorum had synced, an election timeout ago, what this member still has not. */
+  /**
+   * Whether this member has still not synced entries that were committed an election timeout ago.
+   */
   get isOutpaced(): boolean {
     return this.#ports.raft.persistedIndex < (this.#commits[0] ?? 0);
   }
 
-  /** Waits, for at most a request timeout, until no stage is stalled and all committed entries are synced. */
+  /**
+   * Calls `done` with true once no stage is stalled and all currently committed entries are synced,
+   * or with false after a request timeout.
+   */
   whenSynced(done: (isSynced: boolean) => void): void {
     this.#waiting.add({ index: this.#ports.raft.commitIndex, since: this.#ticks.now, done });
     this.releaseWaiting();
   }
 
-  /** Completes the calls of {@link whenSynced} that are due. To be called after each sync of the WAL. */
+  /**
+   * Completes the calls of {@link whenSynced} that are due. To be called after each sync of the
+   * WAL.
+   */
   releaseWaiting(): void {
     for (const waiting of this.#waiting) {
       const isSynced =

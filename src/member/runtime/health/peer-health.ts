@@ -1,14 +1,17 @@
 /**
- * What this member knows about one other member. It asks for a report once per election timeout,
- * and at each tick while it is sick itself. Its waits for the peer are counted in ticks, so that
- * its own starvation is not blamed on the peer.
+ * What this member knows about one peer. It requests a health report once per election timeout, and
+ * at each tick while it is stalled or in trouble itself. Waits for the peer are counted in ticks,
+ * so that a lack of CPU time on this member is not blamed on the peer.
  */
 import type { LogIndex } from '../../../base/ids.ts';
 import type { ClusterMember } from '../../cluster/member.ts';
 import type { CallPeer } from '../peers/call-peer.ts';
 import { type PeerReport, requestReport } from './peer-report.ts';
 
-/** Ticks without a response after which a peer is silent. A new TLS connection takes four round trips. */
+/**
+ * Ticks without a response after which a peer is silent. A new TLS connection takes four round
+ * trips.
+ */
 const SILENT_TICKS = 5;
 /** Election timeouts of silence after which a peer is away, although its connections are open. */
 const AWAY_TIMEOUTS = 2;
@@ -23,9 +26,9 @@ export interface PeerCheck {
   readonly member: ClusterMember;
   readonly isConnected: boolean;
   readonly isUrgent: boolean;
-  /** Whether a linearizable read follows the report. */
+  /** Whether to probe the peer with a linearizable read after its report. */
   readonly reads: boolean;
-  /** What every member should have synced by now. */
+  /** The index that every member should have synced: the commit index an election timeout ago. */
   readonly dueIndex: LogIndex;
   readonly nowMs: number;
   /** Only a leader knows the peer's match index. */
@@ -35,24 +38,27 @@ export interface PeerCheck {
 
 export class PeerHealth {
   contact: 'unknown' | 'responds' | 'refused' | 'silent' = 'unknown';
-  /** Empty if the last request failed, or predates this member's sickness. */
+  /**
+   * The peer's last report. Empty if the request failed, or if the report is from before this
+   * member's own stall or trouble.
+   */
   report: PeerReport = {};
   /** Ticks since `report` was received. */
   reportTicks = Infinity;
-  /** Its last known `--leader-priority`, which is kept while it is away. */
+  /** The peer's last known `--leader-priority`, which is kept while it is away. */
   priority = 0;
-  /** Whether it rejected clients because of its state, when it last reported. */
+  /** Whether the peer, at its last report, rejected clients because its state may have diverged. */
   rejectsClients = false;
-  /** Whether its last response was that of etcd, which has no report. */
+  /** Whether the peer's last response was that of etcd, which has no health report. */
   runsEtcd = false;
-  /** Whether it had synced what was due, by its last report; undefined if that does not say. */
+  /** Whether the peer had synced `dueIndex` at its last report; undefined if that does not say. */
   isSynced: boolean | undefined;
-  /** The monotonic time since which it has been disconnected or silent. */
+  /** The monotonic time since which the peer has been disconnected or silent. */
   awaySinceMs: number | undefined;
   hasBeenPresent = false;
-  /** Consecutive reads that it has served. */
+  /** The number of consecutive linearizable reads that the peer has served. */
   reads = 0;
-  /** Ticks that its last read took. */
+  /** Ticks that the peer took for its last linearizable read. */
   readTicks = 0;
   /** Ticks since the latest request was sent. */
   ticks = Infinity;
@@ -74,12 +80,18 @@ export class PeerHealth {
     );
   }
 
-  /** Up to version 0.7, a member that has the condition `state` does not report this. */
+  /**
+   * The peer's longest recent disk wait. Undefined for etcd, and for a peer up to version 0.7 while
+   * it rejects clients.
+   */
   get diskWaitMs(): number | undefined {
     return this.report.diskWaitMs ?? (this.rejectsClients ? undefined : this.report.waitMs);
   }
 
-  /** On a leader: how long the peer takes to acknowledge entries, which shows etcd's disk too. */
+  /**
+   * On a leader: how long the peer takes to acknowledge entries. This reveals a slow disk even if
+   * the peer runs etcd, which reports no disk wait.
+   */
   get ackTicks(): number {
     return Math.max(this.#acks.ticks, this.#acks.previousTicks);
   }
@@ -129,7 +141,7 @@ export class PeerHealth {
     this.#keep(report);
     const syncedIndex = report?.syncedIndex;
     this.isSynced = syncedIndex === undefined ? undefined : syncedIndex >= Math.max(1, dueIndex);
-    // A host that has vanished is silent at first, and is then reported as unreachable.
+    // A request to a vanished host first hangs and then fails. Such a peer stays `silent`.
     if (report !== undefined) this.contact = 'responds';
     else if (this.contact !== 'silent') this.contact = 'refused';
     if (report === undefined) this.reads = 0;

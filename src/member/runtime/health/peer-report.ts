@@ -1,4 +1,4 @@
-/** The peer request `health`, and the two requests that earlier versions have in its place. */
+/** The peer request `health`, and the fallback to `wait-ms` and `sync-ms` for earlier versions. */
 import type { LogIndex, Revision, Term } from '../../../base/ids.ts';
 import { RpcError } from '../../../grpc/index.ts';
 import type { ClusterMember } from '../../cluster/member.ts';
@@ -7,25 +7,31 @@ import type { CallPeer } from '../peers/call-peer.ts';
 /** What `--leader-priority` needs to know of a member. IDs are hexadecimal. */
 export interface LeadershipReport {
   readonly priority: number;
-  /** Whether it serves, and has had no recent problem. */
+  /** Whether the member serves clients, and has had no recent problem. */
   readonly canLead: boolean;
-  /** The members that respond to it. */
+  /** The peers that respond to the member. */
   readonly reaches: readonly string[];
-  /** The members that are in backoff, by its record. */
+  /** The members that it has in backoff, because they lost leadership or failed to take it. */
   readonly delays: readonly string[];
-  /** The latest terms that it knows an operator's transfer to have begun. */
+  /** The latest terms that, as far as the member knows, began with an operator's transfer. */
   readonly requestedTerms?: readonly Term[];
 }
 
-/** As JSON, in which `Infinity` is `null`. etcd reports nothing, and earlier versions the durations. */
+/**
+ * A member's health report, sent as JSON, in which `Infinity` becomes `null`. All fields are
+ * optional: etcd reports none, and earlier versions only `waitMs` and `syncMs`.
+ */
 export interface PeerReport {
-  /** The longest recent wait for its disk. Infinity under the condition `state`, as is `syncMs`. */
+  /**
+   * The member's longest recent disk wait. This and `syncMs` are Infinity while the member rejects
+   * clients because its state may have diverged.
+   */
   readonly waitMs?: number | undefined;
-  /** The same wait, whatever its state. */
+  /** Like `waitMs`, but the real value even while the member rejects clients. */
   readonly diskWaitMs?: number;
-  /** Its worst recent fsync latency. */
+  /** The member's worst recent fsync latency. */
   readonly syncMs?: number | undefined;
-  /** The end of its synced log; 0 if it is stalled or cut off. */
+  /** The last index that the member has synced; 0 if it is stalled or cut off. */
   readonly syncedIndex?: LogIndex;
   readonly compactRevision?: Revision;
   /** See `DivergenceCheck.settledSummary`. */
@@ -34,7 +40,10 @@ export interface PeerReport {
   readonly leadership?: LeadershipReport | undefined;
 }
 
-/** A reviver makes parsing several times slower, and a healthy member's report needs none. */
+/**
+ * Used only if the text has a `null`, which a healthy member's report does not: a reviver makes
+ * `JSON.parse` several times slower.
+ */
 const nullToInfinity = (_: string, value: unknown): unknown => value ?? Infinity;
 
 function parseReport(text: string): PeerReport {
@@ -47,7 +56,7 @@ function parseReport(text: string): PeerReport {
   return isValid ? report : { ...report, leadership: undefined };
 }
 
-/** Rejects if `peer` cannot be reached. A 404 shows that it can. */
+/** Rejects if `peer` cannot be reached. A peer that responds with 404 gets an empty report. */
 export async function requestReport(callPeer: CallPeer, peer: ClusterMember): Promise<PeerReport> {
   const ask = (rpc: 'health' | 'wait-ms' | 'sync-ms'): Promise<string | undefined> =>
     callPeer(peer, rpc, '').catch((error: unknown) => {

@@ -11,11 +11,17 @@ import type { Health, HealthOptions, HealthPorts } from './health.ts';
 import type { PeerHealth } from './peer-health.ts';
 import type { Trouble, TroubleKind } from './self-check.ts';
 
-/** While the trouble lasts, a verdict outlasts its evidence by this many ticks, so as not to flap. */
+/**
+ * While the trouble lasts, a verdict is kept for this many ticks after its evidence is gone, so
+ * that redirection does not flap.
+ */
 const LINGER_TICKS = 20;
-/** One read may complete just as an election ends, a moment before this member learns of it. */
+/**
+ * Consecutive reads that a peer must serve to count as serving. One is not enough: it may complete
+ * just as an election ends, a moment before this member learns of the new leader.
+ */
 const READS_MIN = 2;
-/** A peer is healthier if this member has waited this many times as long. */
+/** A peer counts as healthier if this member has waited this many times as long as the peer. */
 const WAIT_RATIO_MIN = 3;
 
 const TROUBLE_TEXTS: Readonly<Record<TroubleKind, string>> = {
@@ -97,7 +103,11 @@ export class Redirection {
     return voters.flatMap(({ id }) => health.peers.get(id) ?? []);
   }
 
-  /** A stall need not be a trouble, since apply runs ahead of the disk. */
+  /**
+   * Whether this member's stall should not fail its probes yet, because no other voter is
+   * healthier. Decided apart from redirection: apply runs ahead of the disk, so a stall need not be
+   * a trouble.
+   */
   get #isStallTolerated(): boolean {
     const { disk, isOutpaced } = this.#ports.health;
     const { stall } = disk;
@@ -106,7 +116,8 @@ export class Redirection {
       if (contact !== 'responds' || isSynced === false) return false;
       // etcd reports neither its wait nor what it has synced.
       if (report.waitMs === undefined) return isSynced === undefined && isOutpaced;
-      // No new report arrives while a read waits at that peer, whose disk may hang too.
+      // Add the report's age to the peer's wait: no new report arrives while a read is pending at
+      // that peer, whose disk may hang too.
       const ageMs = (reportTicks - 1) * this.options.heartbeatIntervalMs;
       return WAIT_RATIO_MIN * (report.waitMs + ageMs) <= stall.durationMs;
     };
@@ -133,8 +144,9 @@ export class Redirection {
       return WAIT_RATIO_MIN * Math.max(ticks * heartbeatIntervalMs, pastMs) <= trouble.durationMs;
     };
     if (voters.some(serves)) return 'confirmed';
-    // A partition or a firewall treats all peers alike. A mix of both is rather a paused member
-    // beside a stopped one, and a retry could land on the paused one.
+    // The unreachable quorum must be all silent or all refusing, as under a partition or a
+    // firewall. A mix more likely means one paused and one stopped member, and a redirected client
+    // could land on the paused one.
     const isQuorum = (contact: PeerHealth['contact']): boolean =>
       2 * voters.filter((peer) => peer.contact === contact).length > voters.length + 1;
     const isIsolated = trouble.kind === 'cut-off' && (isQuorum('silent') || isQuorum('refused'));

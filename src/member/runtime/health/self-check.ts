@@ -1,7 +1,7 @@
 /**
- * Judges whether this member can serve, by what a linearizable read needs: a ReadIndex response,
- * and that index applied. While in doubt it sends a ReadIndex request of its own, a *ping*, at each
- * tick.
+ * Checks whether this member can serve, by the two things that a linearizable read needs: a
+ * ReadIndex response, and applying up to that index. While it is in doubt, the member sends a
+ * ReadIndex request of its own, a *ping*, at each tick.
  */
 import type { LogIndex } from '../../../base/ids.ts';
 import { NO_MEMBER, type Raft } from '../../../raft/index.ts';
@@ -9,11 +9,14 @@ import type { MemberEvents } from '../member-events.ts';
 import type { DiskHealth } from './disk-health.ts';
 import type { Moment, TickClock } from './tick-clock.ts';
 
-/** In heartbeat intervals: the time without a response to a ping after which the member is cut off. */
+/** Ticks (heartbeat intervals) without a response to a ping after which the member is cut off. */
 const CUT_OFF_TICKS = 2;
-/** The time for which a confirmed index may stay unapplied. */
+/** Ticks for which a confirmed read index may stay unapplied before the member is lagging. */
 const LAG_TICKS = 4;
-/** The time for which a disk may make no progress while apply is close to its limit, or a request reads. */
+/**
+ * Ticks for which the disk may make no progress while apply will soon have to wait for it, or while
+ * a client's request waits for a disk read.
+ */
 const DISK_TICKS = 2;
 /** Limit for the confirmed indexes that are kept. Further ones are merged into the newest. */
 const UNAPPLIED_MAX = 64;
@@ -21,7 +24,8 @@ const UNAPPLIED_MAX = 64;
 /**
  * - `cut-off`: no leader with a quorum responds.
  * - `lagging`: committed entries are applied late or not at all.
- * - `disk`: apply is ahead of a slow or hung disk, and will soon have to wait for it; or reads hang.
+ * - `disk`: apply is ahead of a slow or hung disk, and will soon have to wait for it; or reads
+ *   hang.
  */
 export const TROUBLE_KINDS = ['cut-off', 'lagging', 'disk'] as const;
 export type TroubleKind = (typeof TROUBLE_KINDS)[number];
@@ -51,7 +55,10 @@ export interface SelfCheckPorts {
   readonly hasCalls: () => boolean;
   readonly disk: Pick<DiskHealth, 'waitMs' | 'readWaitMs'>;
   readonly ticks: TickClock;
-  /** Whether more than half of the room for applying ahead of the disk is used. */
+  /**
+   * Whether apply will soon have to wait for the disk: the unsynced WAL entries or the write buffer
+   * have passed half of their limit. See `MemberNode.isNearAheadLimit`.
+   */
   readonly isNearLimit: () => boolean;
   /** Whether a client's request waits for values from the disk. */
   readonly isFetching: () => boolean;
@@ -77,7 +84,8 @@ export class SelfCheck {
     this.#electionTicks = options.electionTicks;
     this.#tickMs = options.heartbeatIntervalMs;
     ports.events.roleChanged.on(({ leader }) => {
-      // A leader's messages do not show that the other direction works, so held writes wait for this.
+      // Ping the new leader at once. Its messages do not prove that this member can reach it, and
+      // queued writes are held until a ping gets a response.
       if (leader !== NO_MEMBER && this.#unanswered !== undefined) ports.ping();
     });
   }
@@ -92,7 +100,7 @@ export class SelfCheck {
     return this.silenceMs >= CUT_OFF_TICKS * this.#tickMs;
   }
 
-  /** A scan gets more time than a read for which a request waits. */
+  /** Whether disk reads hang. A background scan gets more time than a client's read. */
   get #areReadsStuck(): boolean {
     const { disk, isFetching } = this.#ports;
     return disk.readWaitMs >= (isFetching() ? DISK_TICKS : this.#electionTicks) * this.#tickMs;
@@ -116,7 +124,7 @@ export class SelfCheck {
     return moment === undefined ? 0 : this.#ports.ticks.msSince(moment);
   }
 
-  /** The response to a client's read is as good as that to a ping. */
+  /** To be called with every ReadIndex response. That for a client's read counts as a ping's. */
   noteReadIndex(index: LogIndex): void {
     const { wake, ticks } = this.#ports;
     if (this.isCutOff) wake();

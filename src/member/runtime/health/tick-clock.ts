@@ -24,8 +24,10 @@ export class TickClock {
   }
 
   /**
-   * A busy process has too few ticks, so its running time counts too, but only up to the previous
-   * tick: after a long turn, timers run before the completions that have arrived meanwhile.
+   * The time since a moment: the ticks since then, or the time for which the process has run, if
+   * that is longer, because a busy process misses ticks. Running time counts only up to the
+   * previous tick: after a long turn, timers fire before the I/O completions that have arrived
+   * meanwhile.
    */
   msSince({ tick, ms }: Moment): number {
     const pausedMs = this.#clock.pausedMsSince(ms) - this.#clock.pausedMsSince(this.#previousMs);

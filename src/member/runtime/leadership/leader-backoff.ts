@@ -3,7 +3,10 @@ import type { MemberId, Term } from '../../../base/ids.ts';
 
 const DELAY_TIMEOUTS_MIN = 60;
 const FACTOR = 4;
-/** Also the time after the end of a delay at which the member's failures are forgotten. */
+/**
+ * The longest backoff, in election timeouts. A member's failures are also forgotten this long after
+ * its backoff has ended.
+ */
 const DELAY_TIMEOUTS_MAX = 3840;
 const FAILURES_MAX = 64;
 
@@ -20,7 +23,7 @@ export class LeaderBackoff {
     this.#failures = [...this.#failures, { id, atMs, term }].slice(-FAILURES_MAX);
   }
 
-  /** Forgets the losses to the leaders of `terms`. */
+  /** Forgets the failures in which leadership passed to the leader of one of `terms`. */
   excuse(terms: readonly Term[]): void {
     this.#failures = this.#failures.filter(({ term }) => !terms.includes(term));
   }

@@ -19,9 +19,9 @@ import { LeaderBackoff } from './leader-backoff.ts';
 
 /** A member reports a problem for this many election timeouts, so that no poll misses it. */
 const PROBLEM_TIMEOUTS = 2;
-/** A leader that an operator has chosen stays for this many. */
+/** Election timeouts for which a leader that an operator has chosen stays despite its priority. */
 const HOLD_TIMEOUTS = 600;
-/** More transfers than an operator makes between two polls. */
+/** How many terms of operator's transfers are reported: more than can occur between two polls. */
 const REQUESTED_TERMS_MAX = 8;
 
 /** `README.md` defines them. Each is a label of the metric `etcd_ts_leader_priority_state`. */
@@ -67,7 +67,10 @@ export class LeaderPriority {
   readonly #ports: LeaderPriorityPorts;
   readonly #backoff: LeaderBackoff;
   #problemUntilMs = 0;
-  /** An operator's choice of this leader, which a lower priority revokes. */
+  /**
+   * Until when this member keeps leading because an operator chose it, and its priority at that
+   * moment. Lowering the priority ends the hold.
+   */
   #hold = { untilMs: 0, priority: 0 };
   #lastLeader = NO_MEMBER;
   /** The term in which this member will lead if an operator's transfer succeeds. */
@@ -84,7 +87,9 @@ export class LeaderPriority {
     ports.events.roleChanged.on(({ leader }) => this.#noteLeader(leader));
   }
 
-  /** Notes that the leader of `term` transfers leadership to this member, at an operator's request. */
+  /**
+   * Notes that the leader of `term` transfers leadership to this member, at an operator's request.
+   */
   noteRequest(term: Term): void {
     this.#offeredTerm = term + 1;
   }
@@ -108,14 +113,14 @@ export class LeaderPriority {
     return this.#ports.leadership.nowMs;
   }
 
-  /** Respects an operator's choice of this leader. */
+  /** Starts the hold: an operator has chosen this leader, so priorities do not replace it yet. */
   hold(): void {
     const holdMs =
       this.#higherVoters().length > 0 ? HOLD_TIMEOUTS * this.#options.electionTimeoutMs : 0;
     this.#hold = { untilMs: this.#nowMs + holdMs, priority: this.priority };
   }
 
-  /** An operator has chosen the current leader, so its predecessor has not failed. */
+  /** Records that an operator chose this term's leader, so the previous leader gets no backoff. */
   noteRequested(): void {
     this.#requestedTerms = [...this.#requestedTerms, this.#ports.node.term].slice(
       -REQUESTED_TERMS_MAX,
@@ -133,22 +138,28 @@ export class LeaderPriority {
     return this.#nowMs - (this.#fitSince.get(id) ?? this.#nowMs);
   }
 
-  /** Orders the successors of a leader that must go; the highest is the best. */
+  /**
+   * Ranks voter `id` as the successor of a leader that must step down; the highest rank is best.
+   */
   rankOf(id: MemberId): number {
     if (!this.isInUse) return 0;
     const isHealthy =
       this.#reportOf(id) === undefined ? this.#ports.health.isSynced(id) : this.#isFit(id);
-    // A stop has one attempt, and cannot wait for a report that shows a voter to be paused.
+    // A stopping leader has only one attempt, and cannot wait for a health report to reveal a
+    // paused voter. So the voter must have been up to date within the last heartbeat interval.
     const isRecent = this.#ports.leadership.lagMsOf(id) <= this.#options.heartbeatIntervalMs;
     if (!isHealthy || !isRecent) return -Number.MAX_VALUE;
-    // In a rolling restart, the previous leader is still better than a member that should not lead.
+    // A voter in backoff ranks just below priority 0, or below its own priority if that is lower.
+    // In a rolling restart, the previous leader is then still preferred to a member with a negative
+    // priority, which should not lead.
     return this.#isDelayed(id) ? Math.min(this.priorityOf(id), 0) - 0.5 : this.priorityOf(id);
   }
 
   tick(): void {
     const { state, health, leadership } = this.#ports;
     this.isInUse = state.cluster.members.some(({ id }) => this.priorityOf(id) !== 0);
-    // In a rolling restart, the next leader stops as soon as this member is ready.
+    // Starting does not count as a recent problem: in a rolling restart, the current leader stops
+    // as soon as this member is ready, and must be able to choose it.
     if (leadership.phase !== 'starting' && this.#hasProblem())
       this.#problemUntilMs = this.#nowMs + PROBLEM_TIMEOUTS * this.#options.electionTimeoutMs;
     for (const { report } of health.peers.values()) {
@@ -186,7 +197,10 @@ export class LeaderPriority {
     this.#ports.logger.info('leading although a voter has a higher priority', { state, reason });
   }
 
-  /** Followers keep the record too, since any of them can be the next leader. */
+  /**
+   * Records a leader change for the hold and the backoff. Followers do this too, since any of them
+   * can be the next leader.
+   */
   #noteLeader(leader: MemberId): void {
     const previous = this.#lastLeader;
     if (leader === NO_MEMBER || leader === previous) return;
@@ -227,7 +241,10 @@ export class LeaderPriority {
     );
   }
 
-  /** One member's record suffices, since this member may have restarted and lost its own. */
+  /**
+   * Whether `id` is in backoff according to this member or any peer. A peer's record is enough,
+   * since this member may have restarted and lost its own.
+   */
   #isDelayed(id: MemberId): boolean {
     const peers = [...this.#ports.health.peers.values()];
     return (
@@ -241,7 +258,7 @@ export class LeaderPriority {
     const { leadership, health } = this.#ports;
     const report = this.#reportOf(id);
     if (report?.canLead !== true) return false;
-    // Under constant writes, a distant voter never has the whole log.
+    // Some lag is allowed: under constant writes, a distant voter never has the whole log.
     if (leadership.lagMsOf(id) > this.#options.electionTimeoutMs / 2) return false;
     return [...health.peers].every(([other, peer]) =>
       other === id

@@ -24,7 +24,10 @@ import {
   type Voter,
 } from './succession.ts';
 
-/** Election timeouts between attempts. Each blocks proposals, so the delay doubles. */
+/**
+ * Election timeouts between attempts to transfer leadership. Each attempt blocks proposals, so the
+ * delay doubles from the minimum to the maximum.
+ */
 const RETRY_TIMEOUTS_MIN = 2;
 const RETRY_TIMEOUTS_MAX = 32;
 
@@ -36,7 +39,7 @@ interface Transfer {
   readonly to: MemberId;
   /** The time by which a slow target should have the whole log. */
   readonly caughtUpMs: number;
-  /** An ordered transfer has aborted it, which is no failure of its target. */
+  /** Set if an `ordered` transfer has replaced this one, whose target is then not to blame. */
   isReplaced?: boolean;
   readonly timer: Timer;
   readonly done: TransferDone | undefined;
@@ -51,17 +54,20 @@ export interface LeadershipPorts extends Omit<LeaderPriorityPorts, 'leadership'>
 export class Leadership {
   readonly priority: LeaderPriority;
   phase: 'starting' | 'serving' | 'stopping' | 'stopped' = 'starting';
-  /** Counted in ticks, so that a pause of the process proves nobody healthy. */
+  /**
+   * A clock that advances only with ticks. Time in which this process was paused thus does not
+   * count as time in which a voter was seen to be healthy.
+   */
   nowMs = 0;
   /** `--slow-disk-threshold`, while this member exceeds it. */
   slowThresholdMs: number | undefined;
-  /** Why this leader would go, if it had a successor. */
+  /** The reason for a leadership transfer that is wanted, but has no eligible successor. */
   blockedReason: Reason | undefined;
   /** Completed transfers away from a stalled or slow disk. */
   diskTransfers = 0;
   readonly #options: LeaderPriorityOptions;
   readonly #ports: LeadershipPorts;
-  /** The transfers whose result is not known yet. Raft makes at most one of them. */
+  /** The transfers whose result is not known yet. At most one is in progress in raft. */
   #pending: readonly Transfer[] = [];
   /** The last index of the raft log at each recent tick, oldest first. */
   readonly #lastIndexes: LogIndex[] = [];
@@ -89,7 +95,10 @@ export class Leadership {
     });
   }
 
-  /** Also during the cooldown, in which this member could not transfer leadership away again. */
+  /**
+   * Also true during the cooldown after a transfer for a slow disk: if this member led again then,
+   * it could not give up leadership for that reason.
+   */
   get hasSlowDisk(): boolean {
     return this.slowThresholdMs !== undefined || this.nowMs < this.#cooldownUntilMs;
   }
@@ -211,7 +220,8 @@ export class Leadership {
       hasPriorities: this.priority.isInUse,
       request,
       stall: stall && stalled && { ...stall, knownMs: this.nowMs - stalled.sinceMs },
-      // An idle WAL may be on the hung disk, so require recent progress.
+      // Voting needs a WAL write. An idle WAL shows no stall even if it is on the hung disk, so it
+      // must have synced something since the stall was noticed.
       canVote:
         stall?.stage !== 'WAL' && node.status.persistedIndex > (stalled?.persistedIndex ?? 0),
       isDiverged: divergence.isDiverged,

@@ -1,6 +1,6 @@
 /**
- * The policy of leadership transfers: whether a leader goes, to whom, and how the transfer is timed,
- * logged and counted. It keeps no state. Times are in milliseconds.
+ * The policy of leadership transfers: whether a leader steps down, who succeeds it, and how the
+ * transfer is timed, logged and counted. It keeps no state. Times are in milliseconds.
  */
 import { goDurationText } from '../../../base/go-duration.ts';
 import type { LogIndex, MemberId } from '../../../base/ids.ts';
@@ -18,11 +18,13 @@ const FIT_TIMEOUTS = 10;
 /** What a leader knows about another voter. */
 export interface Voter {
   readonly id: MemberId;
-  /** `mayHaveDiverged`: it differs from the leader, or is not among those that outvoted the leader. */
+  /**
+   * `mayHaveDiverged`: it differs from the leader, or is not among those that outvoted the leader.
+   */
   readonly trust: 'trusted' | 'mayHaveDiverged' | 'rejectsClients';
-  /** Undefined while it is disconnected. */
+  /** Since when the voter has been connected; undefined while it is disconnected. */
   readonly activeSince: number | undefined;
-  /** It is neither probed nor in need of a snapshot. */
+  /** Whether the voter's raft progress is in state `replicate`, not `probe` or `snapshot`. */
   readonly isReplicating: boolean;
   /** See `Health.isSynced`. */
   readonly isSynced: boolean;
@@ -40,18 +42,21 @@ export interface Voter {
   /** See `LeaderPriority.rankOf` and `fitMsOf`. */
   readonly rank: number;
   readonly fitMs: number;
-  /** Its report has just arrived. Since an older one, it may have begun to shut down. */
+  /**
+   * Whether the voter's health report arrived within the last tick. With an older report, the voter
+   * may have begun to shut down since.
+   */
   readonly isFresh: boolean;
 }
 
-/** A reason that is considered once, for a caller that waits for the result. */
+/** A request for one transfer attempt, from a caller that waits for the result. */
 export type TransferRequest =
   | { readonly reason: 'stop' }
   | { readonly reason: 'operator' | 'repair'; readonly among: readonly MemberId[] };
 
 export interface Situation {
   readonly electionTimeoutMs: number;
-  /** Costly, and not needed at the ticks at which no row applies. */
+  /** A function, because the list is costly to build, and most ticks do not need it. */
   readonly describeVoters: () => readonly Voter[];
   readonly hasPriorities: boolean;
   readonly request?: TransferRequest | undefined;
@@ -72,7 +77,7 @@ export type Reason = TransferRequest['reason'] | 'stall' | 'divergence' | 'slow 
 
 /**
  * - `ordered`: starts at once, and replaces a transfer in progress.
- * - `needed`: is repeated with a backoff, and no later row is considered meanwhile.
+ * - `needed`: is repeated with a backoff, and no later row of `ROWS` is considered meanwhile.
  * - `optional`: waits for the results of all other transfers, and for a trusted successor.
  */
 export type Urgency = 'ordered' | 'needed' | 'optional';
@@ -86,21 +91,24 @@ interface Counters {
 export interface Row {
   readonly reason: Reason;
   readonly urgency: Urgency;
-  /** Omitted for a {@link TransferRequest}. */
+  /** Whether this reason holds now. Omitted if only a {@link TransferRequest} triggers the row. */
   readonly applies?: (now: Situation) => boolean;
   readonly accepts: (voter: Voter, now: Situation) => boolean;
-  /** The leader is of some use, and so stays unless the election is sure to succeed. */
+  /**
+   * Set if the leader is still better than none. It then steps down only if a quorum can vote, so
+   * that the election is sure to succeed.
+   */
   readonly needsQuorum?: true;
-  /** The lowest is the best. */
+  /** Ranks the accepted voters; the lowest cost wins. */
   readonly cost: (voter: Voter, now: Situation) => number;
-  /** If false of the best voter, the leader waits for it. */
+  /** If this is false for the best voter, the leader waits instead of choosing another voter. */
   readonly isDue?: (voter: Voter, now: Situation) => boolean;
 
-  /** The option that says when the transfer has failed. `catchUpMs` is added to it. */
+  /** The name of the option that is the transfer's timeout. `catchUpMs` is added to it. */
   readonly timeout: 'electionTimeoutMs' | 'requestTimeoutMs';
   /** The time that a slow successor needs to get the whole log. */
   readonly catchUpMs?: (to: Voter) => number;
-  /** For this long after the start, the member makes no transfer because of a slow disk. */
+  /** For this long after the transfer starts, the member starts none because of a slow disk. */
   readonly cooldownMs?: number;
 
   readonly startLog?: {
@@ -110,7 +118,7 @@ export interface Row {
   };
   /** Omitted if the caller reports the failure. */
   readonly failureLog?: string;
-  /** Added to both messages. */
+  /** Fields for both `startLog` and `failureLog`. */
   readonly logFields?: (priority: LeaderPriority, to: MemberId) => LogFields;
 
   readonly onCompleted?: (counters: Counters) => void;
@@ -136,7 +144,10 @@ function mayLead({ trust }: Voter, urgency: Urgency): boolean {
   return trust === 'trusted' || (trust === 'mayHaveDiverged' && urgency !== 'optional');
 }
 
-/** A voter that reports no wait qualifies once the others have had time to respond. */
+/**
+ * The voter's disk wait. etcd reports none, so its acknowledgement time is used, but only once the
+ * stall has been known for an election timeout. Voters that do report thus get the first chance.
+ */
 function waitMsOf({ waitMs, ackMs }: Voter, { stall, electionTimeoutMs }: Situation): number {
   const isDue = (stall?.knownMs ?? 0) >= electionTimeoutMs;
   return waitMs ?? (isDue ? Math.max(ackMs, electionTimeoutMs / 2) : Infinity);
@@ -150,7 +161,7 @@ const isNamed = ({ id }: Voter, { request }: Situation): boolean =>
 const FAILED = 'failed to transfer leadership';
 const DIVERGED = 'transferring leadership, since this member has diverged';
 
-/** In order of precedence. A member that has found corrupt data stops. */
+/** The reasons for a transfer, in order of precedence. Corrupt data uses the row `stop`. */
 const ROWS: readonly Row[] = [
   {
     reason: 'stop',
@@ -215,7 +226,7 @@ const ROWS: readonly Row[] = [
     needsQuorum: true,
     cost: ({ syncMs = 0 }) => syncMs,
     timeout: 'requestTimeoutMs',
-    // If the leader's load is what slows a disk, leadership would otherwise circle.
+    // If it is the leader's load that slows a disk, leadership would otherwise rotate endlessly.
     cooldownMs: 60_000,
     startLog: {
       level: 'warn',
@@ -232,7 +243,8 @@ const ROWS: readonly Row[] = [
     reason: 'priority',
     urgency: 'optional',
     applies: (now) => now.hasPriorities && now.describeVoters().some(({ fitMs }) => fitMs > 0),
-    // Waiting for a better voter that is halfway there saves a second transfer.
+    // Accept voters that have been fit for half of the required time; `isDue` waits for the rest.
+    // That saves a second transfer if the best voter becomes fit shortly after another.
     accepts: ({ fitMs }, now) => fitMs >= (FIT_TIMEOUTS * now.electionTimeoutMs) / 2,
     needsQuorum: true,
     cost: ({ priority }) => -priority,
@@ -258,7 +270,7 @@ export interface Decision {
   readonly to: Voter | undefined;
 }
 
-/** Undefined if the leader has no reason to go. */
+/** Undefined if the leader has no reason to step down. */
 export function decideSuccession(now: Situation): Decision | undefined {
   const decisions = ROWS.filter(
     ({ reason, applies }) => applies?.(now) ?? reason === now.request?.reason,

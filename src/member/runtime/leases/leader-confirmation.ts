@@ -35,7 +35,10 @@ interface Round {
   readonly term: Term;
   readonly number: number;
   readonly startMs: number;
-  /** The unconfirmed calls, by their `Raft.provenFollower`. */
+  /**
+   * The unconfirmed calls, by the follower that forwarded them with a valid term proof
+   * (`Raft.provenFollower`); 0 for all other calls.
+   */
   readonly calls: Map<MemberId, Confirmed[]>;
 }
 
@@ -57,7 +60,10 @@ export class LeaderConfirmation {
     return this.#ports.raft.role === 'leader' && !this.#isStopped;
   }
 
-  /** `proof` is that of a forwarded call. */
+  /**
+   * Calls `done` once a quorum has confirmed this leader. `proof` comes with a forwarded call, and
+   * lets the forwarding follower count towards that quorum.
+   */
   confirm(proof: TermProof | undefined, done: Confirmed): void {
     const { raft, wake } = this.#ports;
     if (!this.#isLeader) return done(false);

@@ -21,15 +21,18 @@ import { LeaseExpiry } from './lease-expiry.ts';
 import { UnappliedLeases } from './unapplied-leases.ts';
 
 /**
- * A leader's lease clock stops this many ticks after it last could serve all renewals: when it is
- * paused, cut off or stalled. Ticks and heartbeat responses that are merely late do not stop it.
+ * The clock by which leases expire stops this many ticks after the leader was last able to serve
+ * all renewals, as when it is paused, cut off or stalled. The margin keeps the clock running when
+ * ticks or heartbeat responses are merely late.
  */
 const LEASE_CLOCK_TICKS = 3;
 
 export interface LeasesOptions {
   readonly heartbeatIntervalMs: number;
   readonly electionTimeoutMs: number;
-  /** The feature gate: a renewal waits only for unapplied entries that grant or revoke its lease. */
+  /**
+   * The feature gate: a renewal waits only for unapplied entries that grant or revoke its lease.
+   */
   readonly fastLeaseKeepAlive: boolean;
 }
 
@@ -108,7 +111,10 @@ export class Leases {
     );
   }
 
-  /** Sends a request with this member's proof. It is retried if that is out of date at its response. */
+  /**
+   * Sends a request with this follower's term proof. If the term has changed when the response
+   * arrives, rejects with LEASE_NOT_PRIMARY, so that the request is retried.
+   */
   #forward<T>(send: (proof: TermProof | undefined) => Promise<T>): Promise<T> {
     const { raft } = this.#ports;
     const proof = raft.termProof;
@@ -130,7 +136,9 @@ export class Leases {
     );
   }
 
-  /** Like {@link timeToLive}, but fails with LEASE_NOT_PRIMARY instead of forwarding the request. */
+  /**
+   * Like {@link timeToLive}, but fails with LEASE_NOT_PRIMARY instead of forwarding the request.
+   */
   timeToLiveAsLeader(
     id: LeaseId,
     withKeys: boolean,
@@ -180,7 +188,8 @@ export class Leases {
     this.#confirmation.confirm(proof, (isLeader) => {
       if (!isLeader) return done({ error: notPrimary() });
       if (!needsAll && !this.#unapplied.has(id)) return serve();
-      // This wait times out about when a stalled leader steps down. Its successor can serve then.
+      // This wait times out at about the time when a stalled leader steps down. If it has,
+      // LEASE_NOT_PRIMARY has the request retried at the new leader.
       const fail = (error: Error): void =>
         done({ error: raft.role === 'leader' ? error : notPrimary() });
       whenApplied({ run: serve, fail });

@@ -23,7 +23,10 @@ export class UnappliedLeases {
     this.#log = log;
   }
 
-  /** Only for a leader: the log of a follower may have been replaced by a snapshot. */
+  /**
+   * Whether a committed but unapplied entry grants or revokes `lease`. Only a leader may call this,
+   * since a follower's log may have been replaced by a snapshot.
+   */
   has(lease: LeaseId): boolean {
     const { appliedIndex, commitIndex } = this.#log;
     if (commitIndex > this.#scannedIndex) this.#scan(appliedIndex, commitIndex);

@@ -11,17 +11,23 @@ import { encodeBatch } from '../../../wal/index.ts';
 import { guarded } from './guarded.ts';
 import type { MemberNodePorts } from './ports.ts';
 
-/** The interval between calls of {@link CommitSaver.tick}: that of etcd's backend commits. */
+/** The interval between calls of {@link CommitSaver.tick}; etcd commits its backend as often. */
 export const COMMIT_CHECK_MS = 100;
-/** How long a new commit index waits for entries, whose sync it can share. */
+/** How long a new commit index waits for entries to share an fsync with, before it gets its own. */
 const SYNC_WAIT_MS = 70;
 
 interface CommitSaverPorts
   extends Pick<MemberNodePorts, 'log' | 'clock' | 'fatal' | 'isWalStalled'> {
   readonly hasRoom: () => boolean;
-  /** Whether this member would keep its whole WAL, whatever its commit index says. */
+  /**
+   * Whether this is the cluster's only member. It then keeps its whole WAL after a crash, whatever
+   * the saved commit index is, so that index needs no fsync.
+   */
   readonly isAlone: () => boolean;
-  /** The last entry of the newest backend commit, which proves a commit too. */
+  /**
+   * The index of the last entry in the newest backend commit. After a crash, the backend proves
+   * that the entries up to this index are committed.
+   */
   readonly backendIndex: () => LogIndex;
 }
 
@@ -36,17 +42,23 @@ export class CommitSaver {
   readonly #waiters: Waiter[] = [];
   /** The newest HardState, until it is given to the WAL. */
   #unwritten: HardState | undefined;
-  /** The newest commit index: from raft, given to the WAL, in a write that syncs, and on disk. */
+  /**
+   * The newest commit index at each stage: reported by raft (`#known`), passed to the WAL
+   * (`#written`), passed to the WAL in a write with fsync (`#syncing`), and durable (`#synced`).
+   */
   #known: LogIndex = 0;
   #written: LogIndex = 0;
   #syncing: LogIndex = 0;
   #synced: LogIndex = 0;
   /** When `#known` last moved beyond `#syncing`. */
   #unsyncedSinceMs = 0;
-  /** The indexes up to which the commit is to be written, and synced, without further delay. */
+  /** The commit indexes that must be written, and synced, without waiting for further entries. */
   #writeDue: LogIndex = 0;
   #syncDue: LogIndex = 0;
-  /** One write of the index alone is in flight at a time. All that falls due meanwhile shares the next. */
+  /**
+   * Whether a write of only the commit index is in flight. There is at most one, and everything
+   * that becomes due meanwhile shares the next.
+   */
   #isWriting = false;
   #completedWrites = 0;
   #isStopped = false;
@@ -60,7 +72,7 @@ export class CommitSaver {
     return this.#waiters.length > 0;
   }
 
-  /** Whether a write of the index alone is in flight. */
+  /** Whether a write of only the commit index, without entries, is in flight. */
   get isWriting(): boolean {
     return this.#isWriting;
   }
@@ -93,9 +105,10 @@ export class CommitSaver {
   }
 
   /**
-   * Has the commit of the applied entry `index` written in this turn, so that it survives a kill.
-   * With `done`, it is also synced, and `done` is called then, or once the WAL is stalled: a quorum
-   * has the entry, and a timeout would report a change that took effect as failed.
+   * Has a commit index that covers the applied entry `index` written in this turn, so that it
+   * survives a kill of the process. With `done`, it is also synced, and `done` is called after the
+   * fsync. If the WAL is stalled, `done` is called without it: a quorum has the entry, and a
+   * timeout would report a change that took effect as failed.
    */
   require(index: LogIndex, done?: () => void): void {
     if (index <= this.#synced || this.#ports.isAlone()) return done?.();
@@ -106,7 +119,10 @@ export class CommitSaver {
     else this.#waiters.push({ index, done });
   }
 
-  /** Writes the commit index, so that a kill loses no more than in etcd, and syncs it if writes have paused. */
+  /**
+   * Writes the commit index, so that it is no older after a kill than it would be in etcd. Also
+   * syncs it if it has waited {@link SYNC_WAIT_MS} in vain for entries to share an fsync with.
+   */
   tick(): void {
     const { clock, isAlone, backendIndex, isWalStalled } = this.#ports;
     if (isWalStalled()) this.#release(Infinity);

@@ -66,7 +66,7 @@ export class MemberNode {
   #knownLeader: MemberId = NO_MEMBER;
   #removedLeader: MemberId | undefined;
   #leaderLostMs = -Infinity;
-  /** When the last slice ended, if it left work for lack of time. */
+  /** When the last apply slice ended, if it ran out of time; otherwise Infinity. */
   #yieldedMs = Infinity;
 
   constructor(options: MemberNodeOptions, ports: MemberNodePorts) {
@@ -164,15 +164,16 @@ export class MemberNode {
   }
 
   /**
-   * Whether more than half of what lets raft receive and apply entries ahead of the WAL is used, or
-   * a request already waits for the WAL.
+   * Whether this member waits for its WAL, or soon will: a response or membership change awaits an
+   * fsync, or unsynced entries exceed half of `aheadBytesMax` or of an etcd leader's send window.
    */
   get isNearAheadLimit(): boolean {
     const { raft, transport } = this.#ports;
     if (raft.isNearAheadLimit || this.#membership.isSyncing || this.wal.commits.isAwaited)
       return true;
     if (this.isLeader || transport.supportsFailover(raft.leader)) return false;
-    // etcd ignores receipts, and stops at its limit of in-flight appends. Each may hold one entry.
+    // An etcd leader ignores receipts (RAFT-I15), and pauses at its limit of in-flight MsgApps.
+    // Assume the worst case, one entry in each.
     return 2 * (raft.lastIndex - raft.persistedIndex) > RAFT_DEFAULTS.inflightMessagesMax;
   }
 
@@ -186,7 +187,7 @@ export class MemberNode {
     return this.#reads;
   }
 
-  /** Takes ownership of peer messages. Steps them at once, unless they can join a scheduled turn. */
+  /** Takes ownership of peer messages. Steps them at once, unless a turn is already scheduled. */
   received(messages: readonly Message[]): void {
     if (this.#isStopped) return;
     for (const message of messages) {
@@ -221,7 +222,7 @@ export class MemberNode {
   /** Reports that the process of member `id` seems to have exited. */
   peerGone(id: MemberId): void {
     if (this.#isStopped || !this.#ports.transport.supportsFailover(id)) return;
-    // Step the peer's queued messages first; later, they would restore it as the leader.
+    // Step its queued messages first: stepped later, they would make it the known leader again.
     this.#turn();
     this.#quickElection.peerGone(id);
     this.wake();
@@ -325,7 +326,7 @@ export class MemberNode {
     const { raft, clock, proposeQueued, confirmLeadership } = this.#ports;
     for (const message of this.#received.splice(0)) {
       if (!this.#mustWait(message)) raft.step(message);
-      // Empty appends are dropped: no window limits them, and each heartbeat brings a new one.
+      // Keep a waiting message, but drop an empty MsgApp: each heartbeat would queue another.
       else if (message.entries.length > 0) this.#received.push(message);
     }
     if (raft.leader === this.#removedLeader) this.#quickElection.peerGone(raft.leader, true);
@@ -338,9 +339,9 @@ export class MemberNode {
   #mustWait({ type, term }: Message): boolean {
     const { raft, clock } = this.#ports;
     if (type === MessageType.MsgProp) {
-      // Raft would drop it during a leadership transfer, unnoticed if the transfer fails.
+      // Raft would silently drop the proposal during a leadership transfer, which may yet fail.
       if (raft.leader !== NO_MEMBER) return raft.transferee !== NO_MEMBER;
-      // The sender cannot repeat an unbound proposal, so it is kept for the next leader.
+      // A proposal without a term cannot be retried by its sender, so keep it for the next leader.
       return term === 0 && clock.monotonicMs() < this.leaderExpectedUntilMs;
     }
     // Backpressure: a leader can send from its WAL faster than this member applies.
@@ -362,7 +363,7 @@ export class MemberNode {
     const volatile = this.#membership.isSyncing ? undefined : raft.volatileReady();
     if (volatile !== undefined) {
       this.#handleVolatile(volatile);
-      // `readyBytesMax` may have left some behind.
+      // `readyBytesMax` may have left committed entries for the next turn.
       if (volatile.committedEntries.length > 0) this.wake();
     }
     this.#applySlice();
@@ -477,8 +478,9 @@ export class MemberNode {
 
   /**
    * Applies committed entries, then runs the reads whose index is applied. Work that is left after
-   * {@link APPLY_SLICE_MS} continues in the next turn, so a backlog cannot starve heartbeats.
-   * It then gets half of the time that it has waited, or new requests would starve those already accepted.
+   * {@link APPLY_SLICE_MS} continues in the next turn, so a backlog cannot starve heartbeats. That
+   * slice is extended to half of the time spent waiting for it, so that new requests cannot starve
+   * those already accepted.
    */
   #applySlice(): void {
     const { raft, clock, coalesce } = this.#ports;

@@ -10,7 +10,10 @@ import { withLastRemovalCommitted } from '../../data-dir/last-voter.ts';
 import type { OpenedStorage } from '../../data-dir/open-storage.ts';
 import type { MemberOptions, MemberPorts } from '../member-options.ts';
 
-/** Of the raft log's memory share. Unsynced entries are also held by the WAL queue and the state. */
+/**
+ * The fraction of the raft log's memory share that unsynced entries may take (`aheadBytesMax`). It
+ * is small because the WAL queue and the state machine hold those entries too.
+ */
 const AHEAD_SHARE = 1 / 4;
 
 export function memberRaft(

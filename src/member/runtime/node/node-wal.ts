@@ -1,8 +1,8 @@
 /**
- * The Ready loop's use of the WAL, and the owner of the rule that nothing durable gets ahead of it
- * (NODE-I1). Entries may be applied before they are synced, so every backend commit first waits for
- * {@link NodeWal.untilSynced}. Log snapshots, exports, snapshots for peers, compaction and
- * defragmentation all work from committed batches, and so inherit the rule.
+ * The Ready loop's use of the WAL, and the owner of the rule that no other data on disk gets ahead
+ * of the synced WAL (NODE-I1). Entries may be applied before they are synced, so every backend
+ * commit first waits for {@link NodeWal.untilSynced}. Log snapshots, exports, snapshots for peers,
+ * compaction and defragmentation all work from committed batches, and so inherit the rule.
  */
 import type { LogIndex } from '../../../base/ids.ts';
 import type { Ready } from '../../../raft/index.ts';
@@ -28,7 +28,9 @@ export class NodeWal {
   #backendIndex: LogIndex = 0;
   /** An index at or shortly after the last committed membership change. */
   #membershipIndex: LogIndex = 0;
-  /** The index that {@link drain} has synced. Raft learns of no write after the node has stopped. */
+  /**
+   * The index that {@link drain} has synced. Raft learns of no write after the node has stopped.
+   */
   #drainedIndex: LogIndex = 0;
   #failure: Error | undefined;
 
@@ -60,7 +62,7 @@ export class NodeWal {
     return this.#ports.log.pending < LOG_COMMANDS_MAX / 2;
   }
 
-  /** Not cached: raft lowers it when a new leader overwrites synced entries. */
+  /** The last synced index. Not cached: raft lowers it when a new leader overwrites entries. */
   get #syncedIndex(): LogIndex {
     return Math.max(this.#ports.raft.persistedIndex, this.#drainedIndex);
   }
@@ -105,7 +107,10 @@ export class NodeWal {
     }
   }
 
-  /** After the node has stopped: syncs all that may be applied, for the last backend commit. */
+  /**
+   * After the node has stopped: syncs all committed entries. They may have been applied, and the
+   * last backend commit waits for them.
+   */
   drain(): void {
     const { raft } = this.#ports;
     const { commitIndex } = raft;

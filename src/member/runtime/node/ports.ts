@@ -19,13 +19,14 @@ export interface EntrySink {
    */
   apply(entry: Entry, nowMs: number): void;
   /**
-   * Announces that the entries from `start` come next. If the unfinished entry waits for values from
-   * the disk, theirs are read meanwhile.
+   * Announces that the entries from `start` come next. If the current entry is waiting for values
+   * from the disk, the values that these entries need are read meanwhile.
    */
   prefetch(entries: readonly Entry[], start: number): void;
   /**
    * Backpressure from the backend: false while too many applied changes are unflushed, and while an
-   * entry is unfinished. No entry is applied then, and the owner must call `MemberNode.wake` afterwards.
+   * entry is unfinished. No entry is applied then, and the owner must call `MemberNode.wake`
+   * afterwards.
    */
   readonly hasRoom: boolean;
 }
@@ -55,7 +56,10 @@ export interface MemberNodePorts extends Pick<RoundPacerPorts, 'mayOverlap'> {
   /** The source of ReadIndex request contexts, which must differ between members. */
   readonly ids: RequestIds;
   readonly events: MemberEvents;
-  /** The steps of a turn that other parts own: `Writes.proposeQueued` and `Leases.confirmLeadership`. */
+  /**
+   * The steps of a turn that other parts own: `Writes.proposeQueued` and
+   * `Leases.confirmLeadership`.
+   */
   readonly proposeQueued: () => void;
   readonly confirmLeadership: () => void;
   /** The WAL has synced more of the raft log. */

@@ -34,7 +34,10 @@ export class QuickElection {
     this.#ports = ports;
   }
 
-  /** Starts an attempt only if `gone` is this voter's leader, and PreVote is on or it is removed. */
+  /**
+   * Reports that peer `gone` has exited or was removed. Starts an attempt only if that peer is this
+   * voter's leader. After an exit, PreVote must also be enabled.
+   */
   peerGone(gone: MemberId, isRemoved = false): void {
     const { raft, scheduler, clock, wake } = this.#ports;
     this.#gone.add(gone);
@@ -49,12 +52,15 @@ export class QuickElection {
       const isRaised = raft.term > term;
       const hasLeader = raft.leader !== NO_MEMBER;
       if ((isRaised && hasLeader) || clock.monotonicMs() >= this.untilMs) return;
-      // A new term's candidate gets a whole round and, unless it is gone, no competition from its voters.
+      // Do not disturb an election in progress. Skip this round if the term has just changed, or
+      // the vote is not synced yet. After voting for another candidate, campaign only if that one
+      // is gone.
       const { vote } = raft;
       const hasVoted = isRaised && vote !== NO_MEMBER && vote !== raft.id && !this.#gone.has(vote);
       const isElecting = raft.term !== previousTerm || !raft.isVoteDurable || hasVoted;
       previousTerm = raft.term;
-      // After a withdrawal, a grant of its earlier pre-vote may be in flight, and would count again.
+      // Do not campaign after withdrawing in favor of a lower ID: a grant of this member's earlier
+      // pre-vote may still be in flight, and would count for the new one.
       if (!hasLeader && !isElecting && !raft.hasWithdrawn && raft.campaign()) wake();
       this.#timer = scheduler.after(voters.length * STAGGER * heartbeatIntervalMs, campaign);
     };

@@ -28,7 +28,7 @@ const RETRY_MS = 500;
 
 const READS_PER_CLOCK_READ = 4;
 
-/** What decides whether a waiting call is sent to another member. */
+/** The part of a gRPC call that decides whether it may be redirected to another member. */
 export type RedirectableCall = Pick<Call, 'redirect'>;
 
 /** A waiting read. Exactly one of its methods is called, once, possibly synchronously. */
@@ -53,7 +53,7 @@ interface Round {
    */
   readonly requestIds: bigint[];
   readonly startMs: number;
-  /** When its timeout began. */
+  /** When the round's timeout began to run; see {@link LinearizableReads}. */
   waitingSinceMs: number;
   reads: readonly WaitingRead[];
   /** How many of `reads` have run. A large round can take several turns. */

@@ -4,7 +4,7 @@ import type { Logger } from '../../../base/ports/logger.ts';
 import { NO_MEMBER, type SoftState } from '../../../raft/index.ts';
 import { hexId } from '../../cluster/member.ts';
 
-/** `previous` is the leader before, or 0. A leader change gets the message of etcd's raft too. */
+/** `previous` is the previous leader, or 0. A leader change also logs etcd's `raft.node` line. */
 export function logRoleChange(
   logger: Logger,
   { id, term, role, leader }: SoftState & { readonly id: MemberId; readonly term: Term },

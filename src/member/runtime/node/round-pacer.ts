@@ -1,11 +1,15 @@
 /**
- * Decides when a round of leader confirmation may start while earlier ones are unconfirmed. Waiting
- * for those would cost a call up to a second round trip; a round for each call would end batching.
+ * Decides when a round of leader confirmation may start while earlier ones are unconfirmed. Always
+ * waiting for them would cost a call up to a second round trip, whereas starting a round for each
+ * call would defeat batching.
  */
 import type { Scheduler } from '../../../base/ports/scheduler.ts';
 
 export const UNCONFIRMED_ROUNDS_MAX = 64;
-/** Under a steady load, the oldest unconfirmed round is about one round trip old. */
+/**
+ * How many rounds start in one round trip. The round trip is not measured: under a steady load, the
+ * unconfirmed rounds span about one.
+ */
 const ROUNDS_PER_ROUND_TRIP = 16;
 const INTERVAL_MS_MIN = 1;
 

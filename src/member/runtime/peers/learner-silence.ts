@@ -12,11 +12,11 @@ import { Timeout } from '../../../base/running-time.ts';
 import type { Message } from '../../../pb/index.ts';
 
 /**
- * A disk hangs if it accepts no write of the WAL, or no part of a snapshot, for this long. On a disk
- * that is merely slow, silence would make the learner fall behind until it needs a snapshot.
+ * A disk hangs if it accepts no write of the WAL, or no part of a snapshot, for this long. On a
+ * disk that is merely slow, silence would make the learner fall behind until it needs a snapshot.
  */
 export const HUNG_MS = 30_000;
-/** After the last part, the file may also be synced and verified as slowly as this. */
+/** The slowest tolerated rate of syncing and verifying a snapshot file after its last chunk. */
 const FINISH_BYTES_PER_MS = 2000;
 /** How long a learner stays silent after a snapshot did not fit on its disk. */
 export const NO_SPACE_SILENCE_MS = 300_000;
@@ -51,7 +51,8 @@ export class LearnerSilence implements SnapshotExchange<Message> {
 
   readonly save: SnapshotExchange<Message>['save'] = (message, body, format) => {
     const { id, exchange } = this.#ports;
-    // A member that joins has no membership yet. A voter's silence could cost the quorum.
+    // Only a learner may go silent, since a voter's silence could cost the quorum. The role is read
+    // from the snapshot, because a joining member has no membership yet.
     const isLearner = message.snapshot?.metadata.confState.learners.includes(id) === true;
     return isLearner && format === 'bbolt'
       ? this.#saveInTime(message, body)

@@ -124,7 +124,8 @@ export class Reconfiguration {
       const change = { type: ConfChangeType.ConfChangeUpdateNode, nodeId: id, context };
       this.#propose({ change, validate: () => undefined, call }, done);
     };
-    // The learner's promotion may have been acknowledged by another member already.
+    // Another member may already have acknowledged this learner's promotion. Catch up first, so
+    // that the update does not carry a stale `isLearner`.
     if (isLearner()) linearizable({ run, fail: (error) => done({ error }) });
     else run();
   }

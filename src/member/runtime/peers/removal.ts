@@ -36,7 +36,8 @@ export class Removal {
 
   /** A peer has reported the removal. Stops at once, unless committed entries are unapplied. */
   reportedByPeer(): void {
-    // A follower can apply the removal before its leader, which has yet to respond to the call.
+    // A follower can apply the removal before the removed leader does. That leader must keep
+    // running until it has responded to the MemberRemove call.
     if (this.#ports.hasUnapplied()) this.applied();
     if (this.#isKnown) return;
     this.#isKnown = true;

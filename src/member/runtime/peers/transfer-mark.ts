@@ -1,6 +1,6 @@
 /**
- * Lets the target of a leadership transfer know who wanted it. A member marks the MsgTimeoutNow of
- * an operator's transfer. Raft ignores the mark.
+ * Lets the target of a leadership transfer know that an operator requested it. The leader marks the
+ * MsgTimeoutNow of such a transfer. Raft ignores the mark.
  */
 import { equalBytes } from '../../../base/bytes.ts';
 import { utf8Bytes } from '../../../base/utf8.ts';

@@ -1,15 +1,21 @@
 /**
- * Decides when applied entries go to the backend. The WAL has them already, so a trickle of writes is
- * committed only once per interval. `README.md` lists what relies on a recent commit.
+ * Decides when applied entries go to the backend. The WAL has them already, so a trickle of writes
+ * is committed only once per interval. `README.md` lists what relies on a recent commit.
  */
 import type { Scheduler, Timer } from '../../../base/ports/scheduler.ts';
 import type { WriteBuffer } from '../../../mvcc/index.ts';
 
-/** etcd's interval. The first write after a pause waits no longer, and nor does a large batch. */
+/**
+ * The interval between checks, which is etcd's commit interval. The first write after an idle
+ * period is committed at the next check, and so is a large batch.
+ */
 const CHECK_MS = 100;
-/** A longer interval is an operator's choice, and only a full batch is committed before it ends. */
+/**
+ * A `--backend-batch-interval` above this is taken literally: there are no checks in between, and
+ * only a full batch is committed early.
+ */
 const CHECKED_INTERVAL_MS_MAX = 1000;
-/** A commit of this share of a full batch is worth its syncs. */
+/** A batch counts as large at this share of its limit: it is then worth the fsyncs of a commit. */
 const LARGE_BATCH_SHARE = 1 / 16;
 
 export interface BackendFlusherPorts {

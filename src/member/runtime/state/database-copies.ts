@@ -57,7 +57,7 @@ export class DatabaseCopies {
     const stop = new AbortController();
     const timer = scheduler.after(msMax, () => stop.abort());
     const { inUseBytes } = state().size;
-    // `write` is still called: it succeeds if the file is current already.
+    // Even then `write` is called below, because it succeeds if the file is already up to date.
     if (isTooLarge(inUseBytes, msMax)) stop.abort();
     const pace = new WritePace(inUseBytes, msMax, clock.monotonicMs());
     const check = scheduler.every(PACE_CHECK_MS, () => {

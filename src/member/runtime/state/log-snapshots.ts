@@ -20,7 +20,10 @@ import { v2StoreJson } from '../../cluster/v2-store-json.ts';
  * slightly lagging follower at hand. The log is trimmed each time it has grown by as much.
  */
 const TAIL_SHARE = 1 / 16;
-/** What stays of entries that are seconds old. A follower that still lacks them can wait for the WAL. */
+/**
+ * The fraction of `logBytesMax` that stays in memory once entries are several seconds old. A
+ * follower that still lacks them can wait until they are read from the WAL.
+ */
 const OLD_TAIL_SHARE = 1 / 64;
 
 export interface LogSnapshotOptions {
@@ -28,7 +31,10 @@ export interface LogSnapshotOptions {
   readonly snapshotCount: number;
   /** Entries before a snapshot that stay in memory, for members that lag behind. */
   readonly snapshotCatchupEntries: number;
-  /** Whether entries before those may be sent from the WAL, which needs the flag to be unset. */
+  /**
+   * Whether older entries may be sent from the WAL. A nonzero `--snapshot-catchup-entries` that is
+   * given explicitly turns that off.
+   */
   readonly sendsOlderEntries?: boolean;
   /**
    * A snapshot is also due after this many bytes of entries, which bounds what a restart reads. A
@@ -58,11 +64,13 @@ export interface AppliedPoint {
 }
 
 export class LogSnapshots {
-  /** A follower that needs this entry or an earlier one gets a snapshot, not entries from the WAL. */
+  /**
+   * A follower that needs this entry or an earlier one gets a snapshot, not entries from the WAL.
+   */
   catchUpFloor: LogIndex;
   readonly #options: LogSnapshotOptions;
   readonly #ports: LogSnapshotPorts;
-  /** The snapshot on which this state was opened or installed. */
+  /** The index of the log snapshot from which this state was opened or installed. */
   readonly #startIndex: LogIndex;
   #lastIndex: LogIndex;
   /** Size of the log in memory after the last snapshot, less what was trimmed since. */
@@ -94,7 +102,8 @@ export class LogSnapshots {
 
   /**
    * etcd's rule: a follower that needs this entry or an earlier one gets a snapshot, unless it has
-   * proven that it shares this history. 0 where {@link catchUpFloor} allows no older entries at all.
+   * proven that it shares this history. 0 where {@link catchUpFloor} allows no older entries at
+   * all.
    */
   unprovenFloor(applied: LogIndex): LogIndex {
     const { sendsOlderEntries, snapshotCatchupEntries } = this.#options;
@@ -134,7 +143,10 @@ export class LogSnapshots {
       this.#trimTo(Math.min(applied, this.#baseByBytes()));
   }
 
-  /** To be called every few seconds. Under a light load, the tail would otherwise cover minutes. */
+  /**
+   * Drops old entries from memory, down to {@link OLD_TAIL_SHARE}. To be called every few seconds:
+   * under a light load, {@link trim} alone would keep minutes of entries.
+   */
   trimOld(): void {
     const { raft } = this.#ports;
     const fitting = raft.compactIndexToFit(OLD_TAIL_SHARE * this.#options.logBytesMax);

@@ -36,7 +36,10 @@ export class Quota implements SpaceCheck {
   /** Negative for no quota. A reload may change it. */
   bytes: number;
   readonly #ports: QuotaPorts;
-  /** From a write during a compaction, until the garbage is back within its share. */
+  /**
+   * Set by a write during a compaction, and cleared once the removed rows are back within
+   * {@link GARBAGE_QUOTA_SHARE}. Meanwhile {@link COMPACTING_QUOTA_FACTOR} applies.
+   */
   #isReclaiming = false;
 
   /** Also logs the quota, or that there is none. */
@@ -47,9 +50,9 @@ export class Quota implements SpaceCheck {
   }
 
   /**
-   * Whether a request that adds `cost` bytes fits within the quota. Rows that a committed compaction
-   * is about to remove do not count: that takes a while, and a follower that catches up applies the
-   * next writes at once.
+   * Whether a request that adds `cost` bytes fits within the quota. Rows that a committed
+   * compaction is about to remove do not count: removing them takes a while, whereas a follower
+   * that is catching up applies the following writes at once.
    */
   hasRoomFor(cost: number): boolean {
     if (cost === 0) return true;
@@ -74,8 +77,9 @@ export class Quota implements SpaceCheck {
   }
 
   /**
-   * Raises this member's NOSPACE alarm; `done` is called when that is applied, or has failed. Unlike
-   * in etcd, a learner raises none: the cluster does not depend on it, and must not stop for it.
+   * Raises this member's NOSPACE alarm; `done` is called when that is applied, or has failed.
+   * Unlike in etcd, a learner raises none: the cluster does not depend on it, and must not stop for
+   * it.
    */
   raiseAlarm(done: () => void): void {
     const { alarms, cluster } = this.#ports.state();

@@ -119,7 +119,7 @@ export class StateMachineHolder {
         ports.isDiverged() ? rejectSnapshot() : this.#machine.snapshot(format),
       appliedIndex: () => ports.raft.appliedIndex,
       restore: async (staged) => {
-        // `#replace` would otherwise finish the entry with blocking reads.
+        // Wait for a partly applied entry, which `#replace` would finish with blocking reads.
         await this.#machine.untilEntryFinished();
         return restore(staged, this.#machine.state);
       },
@@ -245,7 +245,8 @@ export class StateMachineHolder {
     const previous = this.#machine;
     previous.halt();
     this.#machine = this.#newMachine(state, snapshotIndex);
-    // The member stopped during the switch on disk. `close` must export and close the new state.
+    // The member was halted while the backend was being switched on disk. The new state is kept all
+    // the same, because it is the one that `close` must export and close.
     if (this.#isHalted) {
       this.#machine.halt();
       return previous;

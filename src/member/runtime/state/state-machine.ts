@@ -110,7 +110,10 @@ export class StateMachine implements EntrySink {
     );
   }
 
-  /** Whether a commit is in flight, and more than half of the space for further entries is used. */
+  /**
+   * Whether apply will soon have to wait for the backend: a commit is in flight, and the next batch
+   * is more than half full.
+   */
   get isNearLimit(): boolean {
     return this.state.buffer.isHalfBlocked;
   }
@@ -171,7 +174,7 @@ export class StateMachine implements EntrySink {
     const fetching = this.state.store.fetchWanted();
     if (fetching === undefined) return this.#resumeLater();
     this.#await(fetching);
-    // A txn would otherwise wait once for each of its keys.
+    // At an entry's first cache miss, prefetch all its values, or a txn would wait once per key.
     if (this.#suspended?.hasMissed !== false) return;
     this.#suspended.hasMissed = true;
     this.#prefetch([this.#suspended.entry]);

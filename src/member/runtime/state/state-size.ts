@@ -1,6 +1,6 @@
 /**
- * The backend's size on disk. Reading it needs no I/O: it is the last periodic measurement, plus the
- * bytes written and minus the bytes reclaimed since. See docs/decisions/0005-database-size.md.
+ * The backend's size on disk. Reading it needs no I/O: it is the last periodic measurement, plus
+ * the bytes written and minus the bytes reclaimed since. See docs/decisions/0005-database-size.md.
  */
 import { assert } from '../../../base/assert.ts';
 import { humanBytes } from '../../../base/human-bytes.ts';

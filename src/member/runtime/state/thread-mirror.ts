@@ -22,7 +22,10 @@ type StatusFlags = Readonly<Record<(typeof FLAGS)[number], boolean>>;
 
 /** The facts about a member on which the admission of a call depends. */
 export interface MemberStatus extends StatusFlags {
-  /** DIVERGE-I3. Not shared, since connection threads start after the first comparison. */
+  /**
+   * Whether calls must wait for the first divergence check (DIVERGE-I3). Not in shared memory,
+   * since connection threads start only after that check.
+   */
   readonly awaitsComparison?: boolean;
   /** Whether the backend quota allows `cost` more bytes. */
   hasSpaceFor(cost: number): boolean;
@@ -84,7 +87,7 @@ function snapshotOf(word: number): StatusSnapshot {
   return { ...(flags as StatusFlags), epoch: word >>> FLAGS.length, hasSpaceFor: assumeSpace };
 }
 
-/** The size of the backend is not shared: the main thread admits every write again. */
+/** A connection thread does not know the backend's size. The main thread checks the quota again. */
 function assumeSpace(): boolean {
   return true;
 }

@@ -1,6 +1,7 @@
 /**
  * Runs the watch hub's catch-up passes for unsynced watchers, each in its own event loop turn, and
- * keeps apply from outrunning them (WATCH-I15). etcd's passes hold the lock that writes need.
+ * keeps apply from outrunning them (WATCH-I15). etcd gets the same effect from a lock, which its
+ * passes hold and its writes need.
  */
 import type { LogIndex } from '../../../base/ids.ts';
 import type { Scheduler, Timer } from '../../../base/ports/scheduler.ts';
@@ -9,11 +10,20 @@ import type { Raft } from '../../../raft/index.ts';
 
 /** During a pass, apply may add this share of the history that the previous pass has covered. */
 const APPLY_SHARE = 1 / 2;
-/** A pass for thousands of watchers covers very little, which must not stop all other writes. */
+/**
+ * During a pass, apply may always write this many bytes to the keys of unsynced watchers. A pass
+ * for thousands of watchers covers very little history, so a share of it would all but stop writes.
+ */
 const WATCHED_BYTES_MIN = 32 * 1024;
-/** Changes of other keys cost a pass only their read, however many watchers it has. */
+/**
+ * The same minimum for writes to all keys. It is larger because a pass only has to read a change
+ * that no unsynced watcher wants, however many watchers there are.
+ */
 const UNWATCHED_MIN: HistorySize = { revisions: 1024, bytes: 2 * 1024 * 1024 };
-/** Apply may add the minimum again after this time. Another share would outrun a slow pass. */
+/**
+ * After this time, a paused apply may add the minimums above again. It gets no further
+ * {@link APPLY_SHARE}, with which it would outrun a slow pass.
+ */
 const APPLY_PAUSE_MS_MAX = 200;
 /** A pass that takes this long may be waiting for a hung disk, so apply gets further shares. */
 const HUNG_PASS_MS = 2000;
@@ -30,7 +40,7 @@ interface Allowance {
   readonly covered: HistorySize;
   readonly share: number;
   readonly timer: Timer;
-  /** Written by the entries that changed a key of an unsynced watcher. */
+  /** The bytes written by entries that changed a key of an unsynced watcher. */
   watchedBytes: number;
   /** The counters after the previous entry. */
   seen: { readonly bytes: number; readonly missedChanges: number };
@@ -49,7 +59,7 @@ export interface WatchCatchUpPorts {
 export class WatchCatchUp {
   readonly #ports: WatchCatchUpPorts;
   #state: 'idle' | 'running' | 'stopped' = 'idle';
-  /** What the latest pass that left watchers unsynced has covered. */
+  /** How much history was covered by the latest pass that left watchers unsynced. */
   #covered: HistorySize | undefined;
   #allowance: Allowance | undefined;
   #backlogTimer: Timer | undefined;

@@ -5,7 +5,10 @@ export const PACE_CHECK_MS = 50;
 /** 4 GB/s: far more than one thread reads, verifies, writes and syncs. */
 const BYTES_PER_MS_MAX = 4e6;
 
-/** Extrapolates the best throughput so far. Rules that decide earlier have wider margins. */
+/**
+ * A rule for predicting the remaining write time from the best throughput so far. Rules that decide
+ * earlier have wider margins.
+ */
 interface Rule {
   /** Checks per sampling interval. A short interval has no fsync, so overestimates throughput. */
   readonly checks: number;

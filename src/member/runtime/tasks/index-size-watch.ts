@@ -1,6 +1,7 @@
 /**
  * Shrinks the memory for responses as the key index grows, and warns when the index takes much of
- * the memory budget. It cannot be evicted, so only the operator can then prevent an OOM kill.
+ * the memory budget. The index cannot be evicted, so only the operator can then prevent an OOM
+ * kill.
  */
 import type { Logger } from '../../../base/ports/logger.ts';
 import { currentShares, type MemoryPlan } from '../../config/memory-plan.ts';

@@ -29,7 +29,7 @@ export class MemberTasks {
   readonly versions: MemberVersioning;
   readonly scrub: Scrub;
   readonly usage: UsageReports;
-  /** Undefined outside a trial period. */
+  /** Undefined outside a trial period, in which `--max-cluster-version` allows a return to etcd. */
   readonly rollbackSize: RollbackSize | undefined;
   readonly #quotaWatch: QuotaWatch;
   readonly #cleanup: TakeoverCleanup;
@@ -93,7 +93,7 @@ export class MemberTasks {
   }
 
   stop(): void {
-    // etcd may be the next to start on this directory.
+    // Check the size on etcd one last time, since etcd may be the next to start on this directory.
     if (!this.periodic.isStopped) this.#quotaWatch.checkRollback();
     this.periodic.stop();
     this.#cleanup.stop();

@@ -104,7 +104,10 @@ export class MemberVersioning {
     );
   }
 
-  /** Only at the start: a new member replays the versions of its cluster's past. */
+  /**
+   * Warns that the cluster version is going to rise. Called only at startup, not at each version
+   * change, because a new member replays all the past versions of its cluster.
+   */
   #warnOfRise(): void {
     const { version = '', downgradeTarget } = this.#owner.cluster;
     const limit = this.#maxClusterVersion ?? CLUSTER_VERSION;

@@ -1,6 +1,7 @@
 /**
- * During a trial period, estimates the size of this member's database on etcd, after a
- * defragmentation. etcd pads rows to whole pages, so it can need twice as much as etcd-ts.
+ * During a trial period (`--max-cluster-version`), estimates the size of this member's database on
+ * etcd, after a defragmentation. etcd pads rows to whole pages, so it can need twice as much as
+ * etcd-ts.
  *
  * The padding depends on the sizes of adjacent rows. A slow background pass measures it, and the
  * estimate applies that ratio to the current rows, so it follows writes and compactions at once.
@@ -15,9 +16,12 @@ const BYTES_PER_MS = 16_000;
 const PAUSE_FACTOR = 4;
 const PAUSE_MS_MIN = 1000;
 const SAMPLE_BYTES_MIN = 100_000;
-/** Below every row. From the empty key, `verifyRows` would also read the other buckets. */
+/**
+ * A key below every row of bucket `key`. From the empty key, `verifyRows` would also read the other
+ * buckets.
+ */
 const FIRST_ROW = Uint8Array.of(0);
-/** A row of bucket `lease`, with its share of a page. */
+/** The size of one lease in etcd's database, including its share of the page overhead. */
 const LEASE_BYTES = 42;
 
 export interface RollbackSizePorts {
@@ -55,7 +59,7 @@ export class RollbackSize implements PeriodicTask {
 
   get bytes(): number {
     const { store, lessor } = this.#ports.member;
-    // A pass in progress is the better sample once it has read more, as the first one has.
+    // Use the pass in progress once it has read more than the finished one, or if there is none.
     const readBytes = this.#finished?.readBytes ?? 0;
     const pass = (this.#current?.readBytes ?? 0) > readBytes ? this.#current : this.#finished;
     const ratio = pass === undefined ? 1 : ratioOf(pass, store.rowBytes);

@@ -1,4 +1,7 @@
-/** A running member's usage reports. Revisions carry no time, so it samples them for the write rates. */
+/**
+ * Reports what fills a running member's database. Revisions carry no timestamp, so the current
+ * revision is sampled periodically, from which the reports compute write rates.
+ */
 import type { Revision } from '../../../base/ids.ts';
 import { SerialQueue } from '../../../base/serial-queue.ts';
 import {
@@ -13,7 +16,7 @@ import { AlarmType, type UsageReport } from '../../../pb/index.ts';
 import type { MemberView } from '../member-view.ts';
 import type { PeriodicTask } from '../periodic-tasks.ts';
 
-/** With the interval, five minutes. */
+/** At one sample every 10 s, the samples cover five minutes. */
 const SAMPLES_MAX = 30;
 
 interface Sample {
@@ -35,7 +38,10 @@ export class UsageReports implements PeriodicTask {
   readonly #name: string;
   readonly #member: Measured;
   #samples: Sample[] = [];
-  /** The first sample during NOSPACE. The writes that filled the database came before it. */
+  /**
+   * The first sample during a NOSPACE alarm. Write rates are measured up to this sample, since the
+   * writes that filled the database came before it.
+   */
   #atAlarm: Sample | undefined;
   readonly #scans = new SerialQueue();
 

@@ -17,8 +17,8 @@ const CHECK_INTERVAL_MS = 4000;
 const RETRY_MS = 500;
 
 /**
- * Queries all members concurrently over the peer port, and the URLs of each in order. `ask` may know
- * a cheaper way.
+ * Queries all members concurrently over the peer port, and the URLs of each in order. `ask` lets
+ * the caller use a cheaper channel, such as an open raft stream, with `byHttp` as the fallback.
  */
 export function peerVersionFetcher(
   remote: RemoteCluster,

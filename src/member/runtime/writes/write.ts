@@ -6,7 +6,7 @@ import type { RedirectableCall } from '../node/reads.ts';
 import { Waiter } from './waiters.ts';
 
 /**
- * - `queued`: it has never left this member.
+ * - `queued`: it has not been given to raft yet.
  * - `proposed`: raft has accepted it, and it can commit only in {@link Write.term}.
  * - `unprovable`: it may commit in any term, or may be in a snapshot. It is never proposed again.
  * - `lost`: it was proposed, can no longer commit, and waits to be proposed again.
@@ -34,7 +34,7 @@ export interface WriteCall extends RedirectableCall {
   readonly forbidsRetry?: boolean;
 }
 
-/** Stands in for the call of a write that is wanted until it times out. */
+/** A placeholder call for a write that nobody can cancel, and that is wanted until it times out. */
 export const UNCANCELLABLE: WriteCall = { cancelled: false };
 
 export function isCallOver({ cancelled, timeoutMs }: WriteCall): boolean {

@@ -75,7 +75,7 @@ export interface WritesPorts {
     | 'propose'
     | 'proposeConfChange'
   >;
-  /** Whether the peer appends a bound proposal only in its term (RAFT-I14). */
+  /** Whether the peer, as leader, appends a term-bound proposal only in that term (RAFT-I14). */
   readonly supportsFailover: (peer: MemberId) => boolean;
   /** While true, writes stay in the queue, where it is certain that they have had no effect. */
   readonly isCutOff: () => boolean;
@@ -100,11 +100,11 @@ export class Writes {
   readonly #waiters = new Waiters<Write>();
   /** Entries share large buffers: one ArrayBuffer per entry would slow every garbage collection. */
   readonly #entries = new ByteArena();
-  /** The writes that are `lost` or `queued`, and those that have completed since. */
+  /** The writes that are `lost` or `queued`. One that completes stays here until the next drain. */
   #queue: Write[] = [];
   /** Only the first is proposed, since raft accepts one change at a time (NODE-I10). */
   readonly #changes: QueuedChange[] = [];
-  /** When the queue was last held back although raft would have accepted it. */
+  /** When the queue was last held back because this member was cut off (`isCutOff`). */
   #heldMs = -Infinity;
   #isStopped = false;
 
@@ -113,7 +113,7 @@ export class Writes {
     this.#ports = ports;
     ports.events.termStarted.on((term) => this.#requeueLost(term));
     ports.events.stateReplaced.on(() => {
-      // The snapshot may include any write that has left.
+      // The snapshot may include any proposed write, so none of them can be proven lost any more.
       for (const write of this.#waiters) if (write.state === 'proposed') write.enter('unprovable');
     });
   }
@@ -129,7 +129,9 @@ export class Writes {
     }
   }
 
-  /** Number of writes that wait for their outcome. As in etcd, no metric counts membership changes. */
+  /**
+   * Number of writes that wait for their outcome. As in etcd, no metric counts membership changes.
+   */
   get pending(): number {
     return this.#waiters.size - this.#changes.length;
   }
@@ -211,8 +213,9 @@ export class Writes {
   }
 
   /**
-   * Takes the place of {@link applied} for a request that no crash may undo once a client has its
-   * response (NODE-I46). The member's own writes do not wait, so lease expiries need no further sync.
+   * Replaces {@link applied} for a request whose response must wait until its commit index is
+   * synced, so that no crash can undo it (NODE-I46). The member's own writes do not wait, so lease
+   * expiries need no further fsync.
    */
   appliedDurably(id: bigint, outcome: Outcome, index: LogIndex): void {
     const { saveCommit, clock } = this.#ports;
@@ -237,7 +240,8 @@ export class Writes {
   sweep(timeoutError: (startMs: number) => ServerError): void {
     for (let write = this.#waiters.oldest; write !== undefined; write = this.#waiters.oldest) {
       if (runningMsSince(this.#ports.clock, write.startMs) < this.#options.requestTimeoutMs) break;
-      // A write that was held back fails as it would have in the dead link, which is etcd's error.
+      // A write that was held back while this member was cut off gets the error of a proposed
+      // write. etcd would have sent it over the broken connection, and would return that error.
       const isNeverTaken = write.state === 'queued' && write.startMs > this.#heldMs;
       this.#fail(write, isNeverTaken ? neverTaken() : timeoutError(write.startMs));
     }
@@ -246,7 +250,9 @@ export class Writes {
     });
   }
 
-  /** Fails the writes of matching calls that are `queued` or `lost`, and so can never be applied. */
+  /**
+   * Fails the writes of matching calls that are `queued` or `lost`, and so can never be applied.
+   */
   rejectUnsent(matches: (call: WriteCall) => boolean, error: ServerError): void {
     for (const write of this.#queue) {
       if (write.isUnsent && write.call !== undefined && matches(write.call))
@@ -374,7 +380,10 @@ export class Writes {
     if (start < writes.length) this.#proposeBatch(writes.slice(start));
   }
 
-  /** Only a client's write is bound to the term, and only if the leader honours that. */
+  /**
+   * Gives `writes` to raft. Clients' writes are bound to the current term, if the leader supports
+   * that, so that they can be proposed again if they are lost. The member's own writes are not.
+   */
   #proposeBatch(writes: readonly Write[]): void {
     const { raft, supportsFailover } = this.#ports;
     const isBound = writes[0]?.call !== undefined && supportsFailover(raft.leader);
