@@ -1,10 +1,19 @@
 /** Names the keys of committed entries before they are applied. A wrong guess only costs time. */
 import type { Lessor } from '../../lease/index.ts';
 import { type NamedKeys, readsPrevious, readsRow, txnsIn } from '../../mvcc/index.ts';
-import { type Entry, EntryType, type TxnRequest, WireError } from '../../pb/index.ts';
+import {
+  type Entry,
+  EntryType,
+  type RequestOp,
+  type TxnRequest,
+  WireError,
+} from '../../pb/index.ts';
 import { decodeEntry } from './entry-data.ts';
 import { UnsupportedEntryError } from './entry-errors.ts';
 import type { LoggedRequest } from './requests.ts';
+
+/** How much of a range is predicted if its branch may not run. Apply waits for every predicted row. */
+export const UNCERTAIN_KEYS_MAX = 2;
 
 export function* predictReads(
   entries: readonly Entry[],
@@ -15,8 +24,7 @@ export function* predictReads(
     const logged = loggedRequestOf(entry);
     if (logged?.kind === 'put')
       yield [logged.request, readsPrevious(logged.request, isAwaited(logged))];
-    else if (logged?.kind === 'txn')
-      for (const txn of txnsIn(logged.request)) yield* keysOfTxn(txn, isAwaited(logged));
+    else if (logged?.kind === 'txn') yield* keysOfTxn(logged.request, isAwaited(logged));
     else if (logged?.kind === 'deleteRange')
       yield [logged.request, logged.request.prevKv && isAwaited(logged)];
     else if (logged?.kind === 'leaseRevoke' && lessor.exists(logged.request.ID))
@@ -24,14 +32,25 @@ export function* predictReads(
   }
 }
 
-/** Both branches, without nested txns. */
-function* keysOfTxn(
-  { compare, success, failure }: TxnRequest,
-  isAwaited: boolean,
-): Iterable<NamedKeys> {
-  for (const one of compare) if (readsRow(one)) yield [one, true];
-  for (const op of [...success, ...failure]) {
-    const { requestPut, requestDeleteRange: deletion, requestRange: range } = op;
+/** Both branches. Only the success branch of a txn without compares is certain to run. */
+function* keysOfTxn(outermost: TxnRequest, isAwaited: boolean): Iterable<NamedKeys> {
+  for (const txn of txnsIn(outermost)) {
+    const { compare, success, failure } = txn;
+    const isCertain = txn === outermost && compare.length === 0;
+    for (const one of compare) if (readsRow(one)) yield shortened([one, true]);
+    for (const named of keysOfOps(success, isAwaited)) yield isCertain ? named : shortened(named);
+    for (const named of keysOfOps(failure, isAwaited)) yield shortened(named);
+  }
+}
+
+function shortened([range, needsValues]: NamedKeys): NamedKeys {
+  const isSingle = (range.rangeEnd?.length ?? 0) === 0;
+  return [isSingle ? range : { ...range, limit: UNCERTAIN_KEYS_MAX - 1 }, needsValues];
+}
+
+/** Without nested txns. */
+function* keysOfOps(ops: readonly RequestOp[], isAwaited: boolean): Iterable<NamedKeys> {
+  for (const { requestPut, requestDeleteRange: deletion, requestRange: range } of ops) {
     if (requestPut !== undefined) yield [requestPut, readsPrevious(requestPut, isAwaited)];
     else if (deletion !== undefined) yield [deletion, deletion.prevKv && isAwaited];
     else if (range !== undefined && isAwaited && !range.countOnly && !range.keysOnly)
