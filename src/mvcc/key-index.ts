@@ -64,6 +64,8 @@ const CLEANED_SLABS_MAX = 4;
 
 export class KeyIndex {
   readonly superseded: SupersededBytes = new SupersededBytes();
+  /** The revisions of the keyless rows that `--bump-revision` has written, in ascending order. */
+  readonly keylessRevisions: Revision[] = [];
   readonly #columns: SlotColumns = new SlotColumns();
   readonly #history: RevisionHistory = new RevisionHistory();
   readonly #slabs: ByteSlabs;

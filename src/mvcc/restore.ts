@@ -102,7 +102,7 @@ class RowRestorer {
     const valueBytes = row.value.length + (row.omittedBytes ?? 0);
     this.#rowBytes += row.key.length + valueBytes;
     // `etcdutl snapshot restore --bump-revision` leaves a row without a key, only for its revision.
-    if (kv.key.length === 0) return;
+    if (kv.key.length === 0) return void this.#ports.index.keylessRevisions.push(at.main);
     if (!at.tombstone) checkCounters(kv, at);
     const slot = this.#ports.index.restore(kv.key, {
       main: at.main,

@@ -19,6 +19,7 @@ export class KeptRows {
   readonly #index: KeyIndex;
   readonly #revision: Revision;
   readonly #superseded: SupersededFilter | undefined;
+  readonly #liveKeyless: Revision | undefined;
 
   /**
    * `revision` must be between the compact revision and the current revision, inclusive. Without
@@ -28,16 +29,16 @@ export class KeptRows {
     this.#superseded = superseded;
     this.#index = index;
     this.#revision = revision;
+    this.#liveKeyless = index.keylessRevisions.findLast((main) => main <= revision);
   }
 
   /** Whether the row is its key's value at the revision. False for tombstones. */
   isLive(row: KeyRow): boolean {
     if (row.tombstone) return false;
+    // etcd indexes the empty rows of `--bump-revision` as one key, so each supersedes the previous.
+    if (row.value.length === 0) return row.main === this.#liveKeyless;
     if (this.#superseded?.mayHave(row) === false) return true;
-    const key = keyOf(row);
-    // The keyless row written by `--bump-revision`. It is in etcd's index, but not in this one.
-    if (key.length === 0) return true;
-    const slot = this.#index.find(key);
+    const slot = this.#index.find(keyOf(row));
     const at = slot === NO_SLOT ? undefined : this.#index.at(slot, this.#revision);
     return at !== undefined && at.main === row.main && at.sub === row.sub;
   }

@@ -55,6 +55,7 @@ async function indexRows(
       const { key, createRevision: createMain, version } = KeyValue.decode(value);
       // `snapshot restore --bump-revision` leaves a row without a key, only for its revision.
       if (key.length > 0) index.restore(key, { main, sub, tombstone, createMain, version });
+      else index.keylessRevisions.push(main);
     }
   }
   return last;

@@ -330,6 +330,19 @@ describe('row bytes', () => {
     await harness.close();
   });
 
+  it('a compaction removes the keyless row of an earlier --bump-revision, as in etcd', async () => {
+    const harness = await StoreHarness.open();
+    harness.put('a', '');
+    for (const main of [3, 4])
+      harness.now.buffer.putRevision({ main, sub: 0, tombstone: false, kv: new Uint8Array(0) });
+    await harness.now.buffer.flush();
+    await harness.restart();
+    const before = harness.store.rowBytes;
+    await compact(harness, 4);
+    assert.equal(harness.store.rowBytes, before - 17);
+    await harness.close();
+  });
+
   it('the keyless row of --bump-revision is not removed by compactions', async () => {
     const harness = await StoreHarness.open();
     harness.put('a', '');
