@@ -295,6 +295,11 @@ export class KeyIndex {
     return this.#history.every(this.#columns.page(slot).older(rowOf(slot)), revision, visit);
   }
 
+  /** The number of visits that {@link visitOlderRevisions} makes. */
+  get historyCapacity(): number {
+    return this.#history.capacity;
+  }
+
   /** Visits every revision that is not the newest of its key now, and some that are already removed. */
   visitOlderRevisions(visit: (main: Revision, sub: number) => void): Steps {
     return this.#history.visitNodes(visit);

@@ -6,6 +6,10 @@ import type { Revision } from '../../base/ids.ts';
 import type { KeyIndex, RevisionPair } from '../key-index.ts';
 
 const BITS_PER_ROW = 2;
+/** After a peak of history, most nodes are free. They would fill the set, and cost more than lookups. */
+const NODES_PER_ROW_MAX = 8;
+/** So few nodes cost next to nothing. */
+const NODES_MIN = 65_536;
 /** Spreads the changes of a txn, whereas consecutive main revisions share a cache line. */
 const SUB_FACTOR = 0x9e3779b1;
 
@@ -18,13 +22,16 @@ export class SupersededFilter {
 
   /**
    * Has every put that was superseded at `revision`, provided that the index has all rows of the
-   * backend, and is not compacted meanwhile. Undefined if `nextSlice` resolves to false.
+   * backend, and is not compacted meanwhile. Undefined if it would not pay off, or if `nextSlice`
+   * resolves to false.
    */
   static async of(
     index: KeyIndex,
     revision: Revision,
     nextSlice: () => Promise<boolean>,
   ): Promise<SupersededFilter | undefined> {
+    if (index.historyCapacity > NODES_MIN + NODES_PER_ROW_MAX * index.heldRevisions)
+      return undefined;
     const filter = new SupersededFilter(index.heldRevisions);
     const steps = index.visitOlderRevisions((main, sub) => {
       if (main <= revision) filter.#add(bitOf(main, sub));

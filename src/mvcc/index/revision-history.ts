@@ -123,9 +123,14 @@ export class RevisionHistory {
     return true;
   }
 
+  /** Used and free nodes. Pages are never released. */
+  get capacity(): number {
+    return this.#pages.length * PAGE_NODES;
+  }
+
   /** Visits all nodes in the order of their memory, also free ones, which keep their last revision. */
   visitNodes(visit: (main: Revision, sub: number) => void): Steps {
-    return inSteps(0, this.#pages.length * PAGE_NODES, (from, to) => {
+    return inSteps(0, this.capacity, (from, to) => {
       for (let node = from; node < to; node++) visit(this.main(node), subOf(this.tag(node)));
     });
   }
