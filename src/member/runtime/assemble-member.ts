@@ -144,7 +144,7 @@ export function assembleMember(
     events,
     meters,
     clock,
-    isCutOff: () => health.self.isCutOff || isLeaderRemoved(),
+    isCutOff: () => health.self.isCutOff || health.self.isResuming || isLeaderRemoved(),
     saveCommit: (index, done) => node.wal.commits.require(index, done),
   });
   const quota: Quota = new Quota(options.quotaBackendBytes, {

@@ -18,6 +18,8 @@ const LAG_TICKS = 4;
  * a client's request waits for a disk read.
  */
 const DISK_TICKS = 2;
+/** Peers close a stream after 5 s of silence, of which 1.6 s may have passed before a pause. */
+const LONG_PAUSE_MS = 3000;
 /** Limit for the confirmed indexes that are kept. Further ones are merged into the newest. */
 const UNAPPLIED_MAX = 64;
 
@@ -75,12 +77,16 @@ export class SelfCheck {
   /** The oldest ping since the last ReadIndex response. */
   #unanswered: Moment | undefined;
   #confirmedHeartbeat = 0;
+  #lastTick: Moment;
+  /** The first tick after a long pause, until a later ReadIndex response. */
+  #resumedTick: number | undefined;
 
   constructor(
     options: { readonly electionTicks: number; readonly heartbeatIntervalMs: number },
     ports: SelfCheckPorts,
   ) {
     this.#ports = ports;
+    this.#lastTick = ports.ticks.now;
     this.#electionTicks = options.electionTicks;
     this.#tickMs = options.heartbeatIntervalMs;
     ports.events.roleChanged.on(({ leader }) => {
@@ -100,6 +106,18 @@ export class SelfCheck {
     return this.silenceMs >= CUT_OFF_TICKS * this.#tickMs;
   }
 
+  /**
+   * After a long pause, peers may have closed streams that still accept writes here. A proposal that
+   * is lost in one cannot be repeated, since the leader stays the same.
+   */
+  get isResuming(): boolean {
+    return !this.#ports.raft.isSoleVoter && (this.#resumedTick !== undefined || this.#hasPaused);
+  }
+
+  get #hasPaused(): boolean {
+    return this.#ports.ticks.pausedMsSince(this.#lastTick) >= LONG_PAUSE_MS;
+  }
+
   /** Whether disk reads hang. A background scan gets more time than a client's read. */
   get #areReadsStuck(): boolean {
     const { disk, isFetching } = this.#ports;
@@ -108,7 +126,10 @@ export class SelfCheck {
 
   tick(): void {
     const { raft, ticks, ping } = this.#ports;
+    if (this.#hasPaused) this.#resumedTick = ticks.now.tick;
+    this.#lastTick = ticks.now;
     if (raft.isSoleVoter) {
+      this.#resumedTick = undefined;
       this.#unanswered = undefined;
       this.trouble = undefined;
       return;
@@ -127,7 +148,9 @@ export class SelfCheck {
   /** To be called with every ReadIndex response. That for a client's read counts as a ping's. */
   noteReadIndex(index: LogIndex): void {
     const { wake, ticks } = this.#ports;
-    if (this.isCutOff) wake();
+    if (this.isCutOff || this.#resumedTick !== undefined) wake();
+    // An earlier response may have waited in a socket during the pause.
+    if (ticks.now.tick > (this.#resumedTick ?? Infinity)) this.#resumedTick = undefined;
     this.#unanswered = undefined;
     this.#lastPingTick = ticks.now.tick;
     const newest = this.#unapplied.at(-1);
@@ -170,6 +193,7 @@ export class SelfCheck {
         ? this.#confirmedHeartbeat === previousHeartbeat
         : raft.leader === NO_MEMBER || raft.ticksSinceContact > 0;
     if (isSilent || this.trouble !== undefined || this.#unanswered !== undefined) return true;
+    if (this.#resumedTick !== undefined) return true;
     return hasCalls() || raft.appliedIndex < raft.commitIndex || disk.waitMs > 0;
   }
 }

@@ -52,6 +52,20 @@ function serveOnly({ host }: SimMachine, rpcs: readonly string[]): void {
   host.services = { ...services, respond };
 }
 
+describe('a member that resumes after a long pause', () => {
+  it('holds its writes until the leader has responded again', async () => {
+    const { sim, sick } = await start();
+    const { self } = sick.process.member.health;
+    assert.equal(self.isResuming, false);
+    sick.host.time.pause();
+    await sim.pass(6000);
+    sick.host.time.resume();
+    assert.equal(self.isResuming, true);
+    await sim.pass(500);
+    assert.equal(self.isResuming, false);
+  });
+});
+
 describe('the voters that a cluster can lose', () => {
   const FAULTS: Record<string, (on: Setting, isOn: boolean) => void> = {
     'a WAL hangs': ({ sick }, isOn) => sick.hangDisk(isOn),
