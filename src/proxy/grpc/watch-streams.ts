@@ -11,8 +11,6 @@ import { type StreamUse, WatchStream, type WatchStreamPorts } from './watch-stre
  * only if some stream has reached a later revision, spread out so that they delay no calls.
  */
 const REFRESH = { intervalMs: 1000, batch: 100, spreadMs: 500 } as const;
-/** The client streams with one token that get upstream streams of their own. Further ones share. */
-export const TOKEN_CLIENTS_MAX = 100;
 /** A pool's watchers read history on a stream each. Beyond this number they share the newest. */
 export const HISTORY_STREAMS_MAX = 32;
 /** Beyond this number of a pool's live streams, one that has caught up is merged into another. */
@@ -22,25 +20,17 @@ export interface WatchStreamsPorts extends Pick<WatchStreamPorts, 'upstream' | '
   readonly scheduler: Pick<Scheduler, 'after' | 'every'>;
 }
 
-/** The streams of one token, by the client that they serve; undefined for those that clients share. */
-type Pools = Map<object | undefined, Set<WatchStream>>;
-
-function tokenOf({ metadata }: Opener): string {
-  return JSON.stringify([metadata['token'], metadata['authorization']]);
-}
-
 /**
  * Only watchers of one pool share a stream. A watcher cannot leave its stream once its token has
- * expired, so it preferably shares one only with watchers of the same client, for which it can be paused.
+ * expired, so it shares one only with watchers of the same client, for which it can be paused.
  */
-function poolOf({ client, metadata }: Opener, pools: Pools): object | undefined {
-  const mayHaveOwn = pools.has(client) || pools.size < TOKEN_CLIENTS_MAX;
-  return hasToken(metadata) && mayHaveOwn ? client : undefined;
+function poolOf({ client, metadata }: Opener): object | undefined {
+  return hasToken(metadata) ? client : undefined;
 }
 
 export class WatchStreams {
   readonly #ports: WatchStreamsPorts;
-  readonly #byToken = new Map<string, Pools>();
+  readonly #byPool = new Map<object | undefined, Set<WatchStream>>();
   /** All streams, the one that was polled longest ago first. */
   readonly #all = new Set<WatchStream>();
   readonly #byWatcher = new Map<UpstreamWatcher, WatchStream>();
@@ -84,23 +74,19 @@ export class WatchStreams {
 
   /** Oldest first. */
   #accepting(opener: Opener, use: StreamUse): WatchStream[] {
-    const pools = this.#byToken.get(tokenOf(opener));
-    const streams = pools?.get(poolOf(opener, pools)) ?? [];
+    const streams = this.#byPool.get(poolOf(opener)) ?? [];
     return [...streams].filter((stream) => stream.use === use && stream.acceptsWatchers);
   }
 
   /** The caller must add a watcher to the stream. */
   #open(opener: Opener, use: StreamUse): WatchStream {
-    const token = tokenOf(opener);
-    const pools: Pools = this.#byToken.get(token) ?? new Map();
-    const pool = poolOf(opener, pools);
+    const pool = poolOf(opener);
     const { hasleader: _, ...credentials } = opener.metadata;
-    const streams = pools.get(pool) ?? new Set();
+    const streams = this.#byPool.get(pool) ?? new Set();
     const onEmpty = (empty: WatchStream): void => {
       streams.delete(empty);
       this.#all.delete(empty);
-      if (streams.size === 0) pools.delete(pool);
-      if (pools.size === 0) this.#byToken.delete(token);
+      if (streams.size === 0) this.#byPool.delete(pool);
       if (this.#all.size === 0) this.#timer?.cancel();
     };
     const stream = new WatchStream(credentials, use, {
@@ -108,7 +94,7 @@ export class WatchStreams {
       onEmpty,
       move: (watchers, newUse) => this.#move(watchers, () => this.#open(opener, newUse)),
     });
-    this.#byToken.set(token, pools.set(pool, streams.add(stream)));
+    this.#byPool.set(pool, streams.add(stream));
     if (this.#all.add(stream).size === 1)
       this.#timer = this.#ports.scheduler.every(REFRESH.intervalMs, () => this.#refresh());
     return stream;

@@ -7,7 +7,6 @@ import { DENIED_HOLD_MS_MAX, HOLD_MS_MAX } from '../../../../src/proxy/grpc/watc
 import {
   HISTORY_STREAMS_MAX,
   LIVE_STREAMS_MAX,
-  TOKEN_CLIENTS_MAX,
 } from '../../../../src/proxy/grpc/watch-streams.ts';
 import { type PlayedCall, PlayedCluster } from '../../../support/proxy/played-cluster.ts';
 
@@ -256,15 +255,10 @@ describe('PROXY-I12: watchers that share a stream', () => {
     ]);
   });
 
-  it('many clients have one token -> the later ones share a stream, but not with another token', () => {
+  it('many clients have one token -> each gets a stream, which can be paused for it', () => {
     const cluster = new PlayedCluster();
-    for (let at = 0; at < TOKEN_CLIENTS_MAX + 50; at++) cluster.follow(`k${at}`, 5, { token: 't' });
-    assert.deepEqual(
-      [cluster.calls.length, cluster.last.starts.length],
-      [TOKEN_CLIENTS_MAX + 2, 50],
-    );
-    cluster.follow('other', 5, { token: 'u' });
-    assert.equal(cluster.last.keys, 'other');
+    for (let at = 0; at < 150; at++) cluster.follow(`k${at}`, 5, { token: 't' });
+    assert.equal(cluster.last.keys, 'k149');
   });
 
   it('a thousand logins -> all streams request progress after a write, and few without one', async () => {
