@@ -61,9 +61,11 @@ export async function checkPeers(
   report: Report,
 ): Promise<MemberVersions[]> {
   const states = await Promise.all(members.map((member) => stateOf(member, remote)));
-  for (const state of states) reportState(state, report);
   const responding = states.filter(({ versions }) => versions !== undefined);
   const voters = states.filter(({ member }) => !member.isLearner);
+  // Only a migration must reach every member. Otherwise a quorum shows that this member's certificates work.
+  const hasQuorum = voters.filter((voter) => responding.includes(voter)).length > voters.length / 2;
+  for (const state of states) reportState(state, data !== undefined || !hasQuorum, report);
   const staying = voters.filter(({ member, isHealthy }) => isHealthy && member.id !== data?.local);
   const isVoter = voters.some(({ member }) => member.id === data?.local);
   if (isVoter && voters.length > 1 && staying.length <= voters.length / 2)
@@ -110,11 +112,12 @@ async function stateOf(member: ClusterMember, remote: HttpRemoteCluster): Promis
 
 function reportState(
   { member, isHealthy, versions, causes = '' }: PeerState,
+  isTlsFatal: boolean,
   report: Report,
 ): void {
   const topic = `member ${JSON.stringify(nameOf(member))}`;
   if (versions === undefined) {
-    if (TLS_FAILURE.test(causes)) report.error(`${topic}: ${causes}`);
+    if (isTlsFatal && TLS_FAILURE.test(causes)) report.error(`${topic}: ${causes}`);
     else report.warn(`${topic}: unreachable: ${causes}`);
     return;
   }

@@ -1,6 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { checkVersion, currentVersion } from '../../../../src/daemon/dry-run/check-cluster.ts';
+import {
+  checkPeers,
+  checkVersion,
+  currentVersion,
+} from '../../../../src/daemon/dry-run/check-cluster.ts';
 import { Report } from '../../../../src/daemon/dry-run/report.ts';
 import type { Config } from '../../../../src/member/config/config.ts';
 
@@ -31,5 +35,31 @@ describe('the cluster version in a dry run', () => {
 
   it('a trial period -> no warning', () => {
     assert.match(finding('3.5.0', '3.5.0'), /^ok .*stays there/);
+  });
+});
+
+describe('peers whose certificates are rejected, in the dry run of an upgrade or a join', () => {
+  async function errorsWith(rejected: readonly string[]): Promise<number> {
+    const members = ['a', 'b', 'c'].map((name, at) => ({
+      id: BigInt(at + 1),
+      name,
+      peerURLs: [name],
+      clientURLs: [],
+      isLearner: false,
+    }));
+    const remote = {
+      versions: (url: string) =>
+        rejected.includes(url)
+          ? Promise.reject(new Error('x509: certificate has expired'))
+          : Promise.resolve({ server: '3.7.1', cluster: '3.7.0' }),
+      servesRead: () => Promise.resolve(true),
+    } as never;
+    const report = new Report(() => undefined);
+    await checkPeers(members, { config: {} as Config, data: undefined, remote }, report);
+    return report.errors;
+  }
+
+  it('a minority -> no error, since this member would serve; a majority -> errors', async () => {
+    assert.deepEqual([await errorsWith(['c']), await errorsWith(['b', 'c'])], [0, 2]);
   });
 });
