@@ -233,6 +233,7 @@ export function assembleMember(
     exchange: state.snapshots.exchange,
     clock,
     scheduler,
+    logger: ports.logger,
   });
   const onLeadershipRequested = (term: Term): void => leadership.priority.noteRequest(term);
   const transport = ports.connect(

@@ -6,6 +6,7 @@
 import type { MemberId } from '../../../base/ids.ts';
 import type { Clock } from '../../../base/ports/clock.ts';
 import { FileError } from '../../../base/ports/file-system.ts';
+import type { Logger } from '../../../base/ports/logger.ts';
 import type { SnapshotExchange } from '../../../base/ports/peer-transport.ts';
 import type { Scheduler } from '../../../base/ports/scheduler.ts';
 import { Timeout } from '../../../base/running-time.ts';
@@ -18,7 +19,11 @@ import type { Message } from '../../../pb/index.ts';
 export const HUNG_MS = 30_000;
 /** The slowest tolerated rate of syncing and verifying a snapshot file after its last chunk. */
 const FINISH_BYTES_PER_MS = 2000;
-/** How long a learner stays silent after a snapshot did not fit on its disk. */
+/**
+ * How long a learner stays silent after a snapshot did not fit on its disk. The time doubles with
+ * each failure, so that an operator who frees space at once need not wait for the longest.
+ */
+export const FIRST_NO_SPACE_SILENCE_MS = 10_000;
 export const NO_SPACE_SILENCE_MS = 300_000;
 
 export interface LearnerSilencePorts {
@@ -28,6 +33,7 @@ export interface LearnerSilencePorts {
   readonly exchange: SnapshotExchange<Message>;
   readonly clock: Clock;
   readonly scheduler: Scheduler;
+  readonly logger: Logger;
 }
 
 export class LearnerSilence implements SnapshotExchange<Message> {
@@ -35,6 +41,7 @@ export class LearnerSilence implements SnapshotExchange<Message> {
   /** The saves that have timed out, and still wait for the disk. */
   readonly #hung = new Set<Message>();
   #fullUntilMs = -Infinity;
+  #nextSilenceMs = FIRST_NO_SPACE_SILENCE_MS;
 
   constructor(ports: LearnerSilencePorts) {
     this.#ports = ports;
@@ -59,6 +66,16 @@ export class LearnerSilence implements SnapshotExchange<Message> {
       : exchange.save(message, body, format);
   };
 
+  #awaitSpace(): void {
+    const { clock, logger } = this.#ports;
+    logger.warn('a snapshot did not fit on the disk; this learner ignores its leader for a while', {
+      seconds: this.#nextSilenceMs / 1000,
+      advice: 'free space; a restart ends the wait',
+    });
+    this.#fullUntilMs = clock.monotonicMs() + this.#nextSilenceMs;
+    this.#nextSilenceMs = Math.min(2 * this.#nextSilenceMs, NO_SPACE_SILENCE_MS);
+  }
+
   #saveInTime(message: Message, body: AsyncIterable<Uint8Array>): Promise<void> {
     const ports = this.#ports;
     return new Promise((resolve, reject) => {
@@ -79,8 +96,7 @@ export class LearnerSilence implements SnapshotExchange<Message> {
         timeout = new Timeout(ports, HUNG_MS + bytes / FINISH_BYTES_PER_MS, abort);
       }
       const fail = (error: unknown): void => {
-        if (error instanceof FileError && error.code === 'FILE_NO_SPACE')
-          this.#fullUntilMs = ports.clock.monotonicMs() + NO_SPACE_SILENCE_MS;
+        if (error instanceof FileError && error.code === 'FILE_NO_SPACE') this.#awaitSpace();
         reject(error);
       };
       void ports.exchange

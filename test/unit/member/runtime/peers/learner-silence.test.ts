@@ -3,14 +3,15 @@ import { describe, it } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { FileError } from '../../../../../src/base/ports/file-system.ts';
 import {
+  FIRST_NO_SPACE_SILENCE_MS,
   HUNG_MS,
   LearnerSilence,
-  NO_SPACE_SILENCE_MS,
 } from '../../../../../src/member/runtime/peers/learner-silence.ts';
 import { MemberAddRequest } from '../../../../../src/pb/index.ts';
 import { call } from '../../../../sim/planned/episodes.ts';
 import { SeededRandom } from '../../../../sim/seeded-random.ts';
 import { SimScheduler } from '../../../../sim/sim-scheduler.ts';
+import { RecordingLogger } from '../../../../support/recording-logger.ts';
 import { start } from '../../../../support/server/sick-member.ts';
 
 /** Member 1 receives three chunks of 1 MB. The disk accepts each, and then the file, at `step`. */
@@ -29,6 +30,7 @@ function receiving(learners: bigint[]) {
     exchange: { save } as never,
     clock: scheduler,
     scheduler,
+    logger: new RecordingLogger(),
   });
   async function* chunks() {
     for (let at = 0; at < 3; at++) yield new Uint8Array(1e6);
@@ -81,7 +83,7 @@ describe('LearnerSilence', () => {
       const { silence, wait, step } = receiving([1n]);
       await step(new FileError(code, { path: 'f', message: code }));
       assert.equal(silence.isSilent, code === 'FILE_NO_SPACE');
-      await wait(NO_SPACE_SILENCE_MS);
+      await wait(FIRST_NO_SPACE_SILENCE_MS);
       assert.equal(silence.isSilent, false);
     }
   });
