@@ -12,6 +12,15 @@ import { FRAME_HEADER_BYTES, FrameType, readU31, writeFrameHeader } from '../../
 /** The session must send these. Without a dynamic table, no header block depends on a dropped one. */
 export const FILTER_SETTINGS = { headerTableSize: 0 } as const;
 
+/**
+ * The filter costs CPU time, so an older nghttp2 gets the socket itself. A shared library may be newer
+ * than the version that Node reports, which is that of its build.
+ */
+export function needsFilter(nghttp2: string | undefined, isShared: boolean): boolean {
+  const [, minor] = /^1\.(\d+)\./.exec(nghttp2 ?? '') ?? [];
+  return isShared || minor === undefined || Number(minor) >= 67;
+}
+
 type Callback = (error?: Error | null) => void;
 
 export class LateFrameFilter extends Duplex {
