@@ -209,7 +209,16 @@ export class RemoteCall implements Expiring, RoutedCall, CallEvents {
   onEnd(failure: CallFailure | undefined): void {
     this.#attempt = undefined;
     if (failure === undefined) return this.#finish(undefined);
-    const { balancer, scheduler } = this.#scope;
+    const { balancer, clock, scheduler } = this.#scope;
+    // grpc-go resets a stream at its deadline, which can arrive before the timer here fires.
+    const hasExpired =
+      this.#options.timeoutMs !== undefined && clock.monotonicMs() >= this.deadlineMs;
+    if (failure.code === 'Canceled' && hasExpired)
+      return this.#finish({
+        ...failure,
+        code: 'DeadlineExceeded',
+        message: 'context deadline exceeded',
+      });
     const { isRepeatable = false } = this.#options;
     const state = { isRepeatable, attempts: this.#attempts, endpoints: balancer.size };
     const pauseMs = this.#frames && retryPauseMs(failure, state);

@@ -272,3 +272,19 @@ describe("CLIENT-I5: a member's limit of resets", () => {
     assert.equal(hasEnded, false);
   });
 });
+
+describe('a member resets a call with CANCEL', () => {
+  for (const [afterMs, expected] of [
+    [50, /^Canceled/],
+    [101, /^DeadlineExceeded/],
+  ] as const) {
+    it(`${afterMs} ms into a timeout of 101 ms -> ${expected}`, async (t) => {
+      const channel = await ScriptedChannel.start(t);
+      channel.a.onCall = (stream) => {
+        channel.time.advance(afterMs);
+        stream.close(constants.NGHTTP2_CANCEL);
+      };
+      assert.match(await channel.call({ timeoutMs: 101 }), expected);
+    });
+  }
+});
