@@ -21,7 +21,7 @@ const LINGER_MS = 500;
 
 /** The status pages of all programs. None of them streams, or waits for another client. */
 const PROBE_PATH =
-  /^(?:https?:\/\/[^/]*)?\/+(?:$|(?:proxy\/)?(?:health|metrics)\b|(?:livez|readyz|version|raft\/probing|debug\/vars|v2\/(?:stats|members|machines|config))\b|members$)/;
+  /^(?:https?:\/\/[^/]*)?\/+(?:$|(?:proxy\/)?(?:health|metrics)\b|(?:livez|readyz|version|raft\/probing|downgrade\/enabled|trial|debug\/vars|v2\/(?:stats|members|machines|config))\b|members$)/;
 /** How long a probe that has half-closed waits. A health check times out earlier, with any election timeout. */
 export const PROBE_MS_MAX = 120_000;
 

@@ -55,6 +55,8 @@ describe('httpServer', () => {
     ['/readyz/data_corruption?verbose', 'soon', /late$/],
     ['/proxy/health', 'soon', /late$/],
     ['/raft/probing', 'soon', /late$/],
+    ['/downgrade/enabled', 'soon', /late$/],
+    ['/trial', 'soon', /late$/],
     ['/v2/machines', 'soon', /late$/],
     ['http://a/health', 'soon', /late$/],
     ['/health', 'slowly', /late$/],
