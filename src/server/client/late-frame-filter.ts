@@ -5,7 +5,7 @@
  * "glitch", and close the connection after about 1,000. Node has no option for that limit, and one
  * cancelled watch can exceed it.
  */
-import type { Socket } from 'node:net';
+import type { OnReadOpts, Socket } from 'node:net';
 import { Duplex } from 'node:stream';
 import { FRAME_HEADER_BYTES, FrameType, readU31, writeFrameHeader } from '../../http2/index.ts';
 
@@ -21,12 +21,15 @@ export function needsFilter(nghttp2: string | undefined, isShared: boolean): boo
   return isShared || minor === undefined || Number(minor) >= 67;
 }
 
+const READ_BYTES = 256 * 1024;
+
 type Callback = (error?: Error | null) => void;
 
 export class LateFrameFilter extends Duplex {
   /** The IDs of the streams whose responses are passed on. */
   readonly openStreams: Set<number> = new Set();
-  readonly #socket: Socket;
+  readonly socket: Socket;
+  #readBuffer = Buffer.allocUnsafeSlow(READ_BYTES);
   /** The beginning of a frame header, from the previous read. */
   #partialHeader: Buffer | undefined;
   /** The bytes of the current frame that are still to come. */
@@ -36,10 +39,13 @@ export class LateFrameFilter extends Duplex {
   /** The flow-controlled bytes that have been dropped, and not yet returned to the server's window. */
   #owedBytes = 0;
 
-  /** `socket` must still be connecting. */
-  constructor(socket: Socket) {
+  /** `dial` must return a socket that is still connecting. */
+  constructor(dial: (options: { onread: OnReadOpts }) => Socket) {
     super();
-    this.#socket = socket;
+    const socket = dial({
+      onread: { buffer: () => this.#readBuffer, callback: (length) => this.#onRead(length) },
+    });
+    this.socket = socket;
     this.cork();
     socket.once('encrypted' in socket ? 'secureConnect' : 'connect', () => {
       socket.on('data', (bytes: Buffer) => this.#receive(bytes));
@@ -56,16 +62,27 @@ export class LateFrameFilter extends Duplex {
 
   /** The session writes whole frames, so a frame of the filter may follow any write. */
   override _writev(chunks: { chunk: Buffer }[], callback: Callback): void {
-    this.#socket.write(Buffer.concat(chunks.map(({ chunk }) => chunk)), callback);
+    this.socket.write(Buffer.concat(chunks.map(({ chunk }) => chunk)), callback);
   }
 
   override _final(callback: Callback): void {
-    this.#socket.end(callback);
+    this.socket.end(callback);
   }
 
   override _destroy(error: Error | null, callback: Callback): void {
-    this.#socket.destroy();
+    this.socket.destroy();
     callback(error);
+  }
+
+  /**
+   * A new buffer for each read would cost a large response 40% more CPU time. The session copies
+   * what it is given, so the buffer is replaced only if its bytes wait in a queue.
+   */
+  #onRead(length: number): boolean {
+    const hasRoom = this.socket.push(this.#readBuffer.subarray(0, length));
+    if (this.socket.readableLength + this.readableLength > 0)
+      this.#readBuffer = Buffer.allocUnsafeSlow(READ_BYTES);
+    return hasRoom;
   }
 
   #receive(input: Buffer): void {
@@ -81,7 +98,7 @@ export class LateFrameFilter extends Duplex {
       this.#beginFrame(bytes, at);
       if (this.#isDropping && at > keptFrom) kept.push(bytes.subarray(keptFrom, at));
     }
-    this.#partialHeader = at < bytes.length ? bytes.subarray(at) : undefined;
+    this.#partialHeader = at < bytes.length ? Buffer.from(bytes.subarray(at)) : undefined;
     this.#returnWindow();
     const last = bytes.subarray(keptFrom, at);
     const output = kept.length === 0 ? last : Buffer.concat([...kept, last]);
@@ -101,11 +118,11 @@ export class LateFrameFilter extends Duplex {
   }
 
   #returnWindow(): void {
-    if (this.#owedBytes === 0 || !this.#socket.writable) return;
+    if (this.#owedBytes === 0 || !this.socket.writable) return;
     const frame = Buffer.alloc(FRAME_HEADER_BYTES + 4);
     writeFrameHeader(frame, 0, { length: 4, type: FrameType.WINDOW_UPDATE, flags: 0, streamId: 0 });
     frame.writeUInt32BE(this.#owedBytes, FRAME_HEADER_BYTES);
     this.#owedBytes = 0;
-    this.#socket.write(frame);
+    this.socket.write(frame);
   }
 }

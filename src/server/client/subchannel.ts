@@ -2,7 +2,7 @@
  * The connections to one endpoint. There is usually one. Another is dialled while the server's
  * limit of concurrent streams is reached, so that long calls cannot starve the others.
  */
-import { connect, type Socket } from 'node:net';
+import { connect, type OnReadOpts, type Socket } from 'node:net';
 import { messageOf } from '../../base/error-text.ts';
 import type { Logger } from '../../base/ports/logger.ts';
 import type { Timer } from '../../base/ports/scheduler.ts';
@@ -107,7 +107,7 @@ export class Subchannel {
     if (this.#dialState !== 'dialling') return;
     const { clock, scheduler, onChange } = this.#ports;
     try {
-      const transport = new Transport(this.#connect(), this.#rules, {
+      const transport = new Transport((options) => this.#connect(options), this.#rules, {
         clock,
         scheduler,
         onCapacity: onChange,
@@ -123,10 +123,10 @@ export class Subchannel {
   }
 
   /** Each dial resolves the host name again. */
-  #connect(): Socket {
+  #connect(options: { onread?: OnReadOpts }): Socket {
     const { address, isSecure } = this.endpoint;
     const { tls } = this.#rules;
-    const to = { ...address, ...DIALLING };
+    const to = { ...address, ...DIALLING, ...options };
     if (!(isSecure ?? tls !== undefined)) return prepared(connect(to));
     return prepared((tls ?? defaultDialTls)({ ...to, ALPNProtocols: ['h2'] }).setNoDelay(true));
   }

@@ -7,7 +7,7 @@ import {
   constants,
   type OutgoingHttpHeaders,
 } from 'node:http2';
-import type { Socket } from 'node:net';
+import type { OnReadOpts, Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { messageOf } from '../../base/error-text.ts';
 import type { Scheduler, Timer } from '../../base/ports/scheduler.ts';
@@ -91,8 +91,13 @@ export class Transport {
   /** The dial timeout, then the keepalive, then the timeout for closing. */
   #timer: Timer;
 
-  constructor(socket: Socket, rules: TransportRules, ports: TransportPorts) {
-    const filter = NEEDS_FILTER ? new LateFrameFilter(socket) : undefined;
+  constructor(
+    dial: (options: { onread?: OnReadOpts }) => Socket,
+    rules: TransportRules,
+    ports: TransportPorts,
+  ) {
+    const filter = NEEDS_FILTER ? new LateFrameFilter(dial) : undefined;
+    const socket = filter?.socket ?? dial({});
     const session = connect('http://server', {
       createConnection: () => filter ?? socket,
       maxSessionMemory: SESSION_MEMORY_MB,

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import type { ServerHttp2Stream } from 'node:http2';
-import type { Socket } from 'node:net';
+import type { OnReadOpts, Socket } from 'node:net';
 import { Duplex } from 'node:stream';
 import { describe, it } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
@@ -32,11 +32,21 @@ async function connected() {
       done();
     },
   });
-  const filter = new LateFrameFilter(socket as Socket).on('data', (bytes) => passed.push(bytes));
+  let onread!: OnReadOpts;
+  const filter = new LateFrameFilter((options) => {
+    onread = options.onread;
+    return socket as Socket;
+  }).on('data', (bytes) => passed.push(Buffer.from(bytes)));
+  /** Reads as a socket does. */
+  const read = (bytes: Uint8Array): void => {
+    const buffer = (onread.buffer as () => Buffer)();
+    buffer.fill(255, 0, 256).set(bytes);
+    onread.callback(bytes.length, buffer);
+  };
   filter.openStreams.add(3);
   socket.emit('connect');
   await turn();
-  return { socket, filter, passed, returned };
+  return { read, filter, passed, returned };
 }
 
 describe('CLIENT-I5: frames of streams that have been reset', () => {
@@ -65,17 +75,18 @@ describe('CLIENT-I5: frames of streams that have been reset', () => {
     const input = Buffer.from(join(frames.map(([bytes]) => bytes)));
     const expected = join(frames.flatMap(([bytes, isPassed]) => (isPassed ? [bytes] : [])));
     for (let size = 1; size <= input.length; size++) {
-      const { socket, passed, returned } = await connected();
-      for (let at = 0; at < input.length; at += size) socket.push(input.subarray(at, at + size));
+      const { read, passed, returned } = await connected();
+      for (let at = 0; at < input.length; at += size) read(input.subarray(at, at + size));
       await turn();
       assert.deepEqual([join(passed), returned.reduce((a, b) => a + b)], [expected, 3 + 24]);
     }
   });
 
   it('are dropped too if they arrived before the reset, while the session did not read', async () => {
-    const { socket, filter, passed } = await connected();
+    const { read, filter, passed } = await connected();
     filter.pause();
-    socket.push(join([data(3, BODY, 'open'), ping()]));
+    read(data(3, BODY, 'open'));
+    read(ping());
     await turn();
     filter.openStreams.delete(3);
     filter.resume();
