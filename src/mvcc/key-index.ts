@@ -9,6 +9,7 @@ import type { Revision } from '../base/ids.ts';
 import { runSteps, type Steps } from '../base/steps.ts';
 import { type Compaction, KeyCompactor, type RemovedRevision } from './index/key-compactor.ts';
 import { KeyTree } from './index/key-tree.ts';
+import type { KeySpan, RevisionPair, StoredRevision } from './index/positions.ts';
 import type { VisitRevision } from './index/revision-history.ts';
 import { NO_NODE, RevisionHistory } from './index/revision-history.ts';
 import { digestOf, isTombstone, type RevisionTag, subOf, tagOf } from './index/revision-tag.ts';
@@ -19,25 +20,8 @@ import { hashOf, PREFETCHED_KEYS, SlotTable } from './index/slot-table.ts';
 import { SupersededBytes } from './index/superseded-bytes.ts';
 import { loadTree } from './index/tree-loader.ts';
 
-export { NO_SLOT, PREFETCHED_KEYS, type Slot };
-
-/** Keys in [start, end); `end` undefined = no upper bound. Empty when end <= start. */
-export interface KeySpan {
-  readonly start: Uint8Array;
-  readonly end: Uint8Array | undefined;
-}
-
-/** Position of one change in history. */
-export interface RevisionPair {
-  readonly main: Revision;
-  readonly sub: number;
-}
-
-export interface StoredRevision extends RevisionPair {
-  readonly createMain: Revision;
-  readonly version: number;
-  readonly tombstone: boolean;
-}
+export type { KeySpan, RevisionPair, Slot, StoredRevision };
+export { NO_SLOT, PREFETCHED_KEYS };
 
 /** Callbacks for what {@link KeyIndex.compact} removes. */
 export interface CompactionReport {

@@ -27,8 +27,10 @@ export async function serve(joined: Joined): Promise<Served> {
   const { attempt, listeners, member, transport } = joined;
   let isStarting = true;
   const services = new ClientServices(joined.settings, joined);
+  const disownServices = attempt.stack.push(() => services.close());
   const features = openFeatures(joined, services);
   const handlers = portHandlers(joined, { services, features, isStarting: () => isStarting });
+  disownServices();
   pushShutdown(joined, services, features);
 
   listeners.servePeers(handlers);

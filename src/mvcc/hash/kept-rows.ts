@@ -38,7 +38,10 @@ export class KeptRows {
     // etcd indexes the empty rows of `--bump-revision` as one key, so each supersedes the previous.
     if (row.value.length === 0) return row.main === this.#liveKeyless;
     if (this.#superseded?.mayHave(row) === false) return true;
-    const slot = this.#index.find(keyOf(row));
+    const key = keyOf(row);
+    // The index has no entry for a row without a key, so nothing shows that it may be removed.
+    if (key.length === 0) return true;
+    const slot = this.#index.find(key);
     const at = slot === NO_SLOT ? undefined : this.#index.at(slot, this.#revision);
     return at !== undefined && at.main === row.main && at.sub === row.sub;
   }

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import { encodeEntryData } from '../../../../src/member/apply/entry-data.ts';
+import { predictReads, UNCERTAIN_KEYS_MAX } from '../../../../src/member/apply/predict-reads.ts';
 import { Compare, Entry, RangeRequest, RequestOp, TxnRequest } from '../../../../src/pb/index.ts';
-import { encodeEntryData } from '../../../../src/server/apply/entry-data.ts';
-import { predictReads, UNCERTAIN_KEYS_MAX } from '../../../../src/server/apply/predict-reads.ts';
 
 const [key, rangeEnd] = [Uint8Array.of(1), Uint8Array.of(2)];
 const list = [RequestOp.create({ requestRange: RangeRequest.create({ key, rangeEnd }) })];

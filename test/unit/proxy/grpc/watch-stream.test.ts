@@ -4,10 +4,7 @@ import { setImmediate as turn } from 'node:timers/promises';
 import type { RpcFailure } from '../../../../src/grpc/index.ts';
 import { failureOf } from '../../../../src/member/api/rpc-errors.ts';
 import { DENIED_HOLD_MS_MAX, HOLD_MS_MAX } from '../../../../src/proxy/grpc/watch-stream.ts';
-import {
-  HISTORY_STREAMS_MAX,
-  LIVE_STREAMS_MAX,
-} from '../../../../src/proxy/grpc/watch-streams.ts';
+import { HISTORY_STREAMS_MAX, LIVE_STREAMS_MAX } from '../../../../src/proxy/grpc/watch-streams.ts';
 import { type PlayedCall, PlayedCluster } from '../../../support/proxy/played-cluster.ts';
 
 const NO_LEADER = failureOf('SERVER_NO_LEADER');

@@ -11,7 +11,7 @@ import { MemberAddRequest } from '../../../../../src/pb/index.ts';
 import { call } from '../../../../sim/planned/episodes.ts';
 import { SeededRandom } from '../../../../sim/seeded-random.ts';
 import { SimScheduler } from '../../../../sim/sim-scheduler.ts';
-import { RecordingLogger } from '../../../../support/recording-logger.ts';
+import { RecordingLogger } from '../../../../support/fakes/recording-logger.ts';
 import { start } from '../../../../support/server/sick-member.ts';
 
 /** Member 1 receives three chunks of 1 MB. The disk accepts each, and then the file, at `step`. */
