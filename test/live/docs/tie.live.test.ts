@@ -30,7 +30,10 @@ lead() { # name, endpoints
   until etcdctl --endpoints $2 move-leader $(at b member list | grep ", $1, " | cut -d, -f1); do sleep 0.2; done
 }
 reports() { until [[ $(curl -s \${hosts[$1]}:2379/health) = *"$2"* ]]; do sleep 0.2; done; }
-has_right_data() { reports $1 '"health":"true","reason":""'; [[ $(at $1 get k -w json) = *'"mod_revision":2,'* ]]; }
+has_right_data() { # name, the reason that its health gives
+  reports $1 "\\"health\\":\\"true\\",\\"reason\\":\\"$2\\""
+  [[ $(at $1 get k -w json) = *'"mod_revision":2,'* ]]
+}
 
 for name in a b c; do start $name; done
 for name in a b c; do reports $name '"health":"true"'; done
@@ -93,7 +96,7 @@ describe('breaking a tie', { skip, concurrency: 2 }, () => {
       choose: (blocks) => [...blocks.slice(0, 2), `{ ${blocks[2]} } >status`],
       after: `
         grep '^10.0.0.1.*state differs from that of a quorum' status
-        has_right_data c`,
+        has_right_data c "this member's state differs from that of a"`,
     }));
 
   it('the wrong leader withholds a snapshot from c -> c gets the data of b', () =>
