@@ -36,6 +36,9 @@ const RETRY_MS = 500;
  */
 const TIE_GRACE_MS = 2000;
 
+/** The longest pause between repairs that do not help. */
+const REPAIR_PAUSE_MS_MAX = 3_600_000;
+
 export interface StateRepairPorts extends TaskPorts, HashVotePorts {
   /** Writes the state to a new file and syncs it; resolves to the file's path. */
   readonly putAside: (state: StateSnapshot) => Promise<string>;
@@ -73,6 +76,8 @@ export class StateRepair implements PeriodicTask {
   /** When the next comparison is due; -Infinity for at once. */
   #dueMs = -Infinity;
   #retryMs = RETRY_MS;
+  /** How often the state was replaced during a repair since it last matched the majority's. */
+  #replacements = 0;
   /** CORRUPT alarms at the previous run, plus one if the member had diverged, to notice a new one. */
   #alarms = 0;
 
@@ -85,7 +90,10 @@ export class StateRepair implements PeriodicTask {
     member.events.stateReplaced.on(() => {
       this.#donors = [];
       this.#saving = undefined;
-      this.#dueMs = -Infinity;
+      // A repair that does not help, as when releases hash differently, saves a copy each time.
+      const failures = provenance.record.isOutvoted ? this.#replacements++ : 0;
+      const delayMs = Math.min(RETRY_MS * 4 ** failures, REPAIR_PAUSE_MS_MAX);
+      this.#dueMs = failures === 0 ? -Infinity : member.clock.monotonicMs() + delayMs;
       member.raft.resync.cancel();
     });
     member.events.servingChanged.on(() => {
@@ -200,6 +208,7 @@ export class StateRepair implements PeriodicTask {
     const { member, provenance, logger } = this.#ports;
     const { copyIndex, isOutvoted } = provenance.record;
     this.comparisons.same++;
+    this.#replacements = 0;
     this.#tieSinceMs = undefined;
     this.#saving = undefined;
     provenance.update({
