@@ -61,7 +61,7 @@ function layersIn(page: string): string[][] {
 const CORE = /^src\/(base|pb|raft|wal|mvcc|lease|auth|bbolt|http2|grpc|v2|member\/apply)\//;
 
 /** What the simulator runs. It reaches the machine through injected interfaces. */
-const SIMULATED = /^src\/(member\/|features\/[^/]+\/[^/]+$)/;
+const SIMULATED = /^src\/(member\/|features\/(?!console\/)[^/]+\/(?!(wiring|stores|http)\/))/;
 
 function importsOf(file: SourceFile): string[] {
   const pattern =
@@ -157,17 +157,35 @@ function machineImports(files: readonly SourceFile[]): string[] {
 }
 
 /** etcd's v2 store holds the membership, and keys that wait for their import. Its keys are reserved. */
-const V2_STORE_USERS =
-  /^src\/member\/(api\/reserved-keys|runtime\/member|data-dir\/(membership-replay|open-storage|pending-v2-import|take-over|v2-store))\.ts$/;
+const V2_STORE_USERS = [
+  'api/reserved-keys',
+  'data-dir/membership-replay',
+  'data-dir/open-storage',
+  'data-dir/pending-v2-import',
+  'data-dir/take-over',
+  'data-dir/v2-store',
+  'runtime/member',
+].map((name) => `src/member/${name}.ts`);
 
-/** Imports that would keep a member from building without a feature. */
+/** Narrower than the layers: who may import what a member runs without, and what serves it. */
+const IMPORTERS: readonly (readonly [target: RegExp, allowed: RegExp])[] = [
+  [/^src\/features\/backup\//, /^src\/(features|daemon\/start|etcdutl\/(commands|restore))\//],
+  [/^src\/features\/(?!backup\/)/, /^src\/(features|daemon\/start)\//],
+  [/^src\/proxy\//, /^src\/(proxy|daemon\/command)\//],
+  [
+    /^src\/server\/(http|peer|metrics-page|request-log|reload|threads|discovery)\//,
+    /^(?!src\/(etcdutl\/(offline|restore|member-replace)|features\/backup\/stores)\/)/,
+  ],
+];
+
 function featureImports(files: readonly SourceFile[]): string[] {
-  const others = /^(?!src\/(daemon\/start|etcdutl\/(commands|restore))\/)/;
-  return wrongImports(files, others, (target, path) =>
-    target.startsWith('src/v2/')
-      ? !/^src\/(features\/)?v2\//.test(path) && !V2_STORE_USERS.test(path)
-      : target.startsWith('src/features/') && !path.startsWith('src/features/'),
+  return wrongImports(files, /^/, (target, path) =>
+    IMPORTERS.some(([restricted, allowed]) => restricted.test(target) && !allowed.test(path)),
   );
+}
+
+function v2StoreImports(files: readonly SourceFile[]): string[] {
+  return wrongImports(files, /^(?!src\/(features\/)?v2\/)/, (to) => to.startsWith('src/v2/'));
 }
 
 interface BannedForm {
@@ -262,6 +280,8 @@ describe('tidy: the tree', () => {
 
   it('only the start and the restore import a feature', () => {
     assert.deepEqual(featureImports(SOURCES), []);
+    const users = new Set(v2StoreImports(SOURCES).map((found) => found.split(' ')[0]));
+    assert.deepEqual([...users], V2_STORE_USERS);
   });
 
   it('files do not import each other in circles', () => {
@@ -338,7 +358,11 @@ describe('tidy: the rules themselves', () => {
     [machineImports, 'src/features/console/front-end/a.ts', 'src/features/console/api/b.ts', true],
     [machineImports, 'src/features/console/front-end/a.ts', 'src/member/api/b.ts', true],
     [featureImports, 'src/proxy/grpc/a.ts', 'src/features/backup/b.ts', true],
-    [featureImports, 'src/server/peer/a.ts', 'src/v2/b.ts', true],
+    [v2StoreImports, 'src/server/peer/a.ts', 'src/v2/b.ts', true],
+    [featureImports, 'src/etcdutl/restore/a.ts', 'src/features/v2/b.ts', true],
+    [featureImports, 'src/library/a.ts', 'src/proxy/grpc/b.ts', true],
+    [featureImports, 'src/etcdutl/offline/a.ts', 'src/server/peer/b.ts', true],
+    [machineImports, 'src/features/backup/new/a.ts', 'node:fs', true],
     [featureImports, 'src/daemon/start/a.ts', 'src/features/backup/b.ts', false],
   ] as const) {
     it(`${rule.name}: ${path} imports ${target} -> ${isFound ? 'found' : 'allowed'}`, () => {
