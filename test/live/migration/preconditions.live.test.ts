@@ -21,7 +21,9 @@ const DIVERGES = /if auth is enabled, .*"release":"3\.5\.16".*upgrade it to 3\.5
 
 async function ownRun(program: 'etcd-ts' | 'etcdutl-ts', ...words: string[]): Promise<string> {
   const [command, ...args] = ownCommand(program);
-  const { code, stdout, stderr } = await run(command, [...args, ...words]);
+  // The dry run would warn of the tests' own variable.
+  const env = { ETCD_BIN_DIR: undefined };
+  const { code, stdout, stderr } = await run(command, [...args, ...words], { env });
   return `${code}\n${stdout}${stderr}`;
 }
 
