@@ -97,7 +97,7 @@ describe('a member under systemd', () => {
     await healthy();
     // The image need not have sudo.
     const back = block('etcdutl-ts migrate').replace('sudo -u etcd', 'runuser -u etcd --');
-    await box.sh(`${old} program=/usr/local/bin/etcd\n${back}`);
+    await box.sh(`${old} program=/usr/local/bin/etcd data=/var/lib/etcd\n${back}`);
     await healthy();
   });
 
