@@ -35,7 +35,7 @@ const everywhere = (text: string | RegExp) => Object.fromEntries(PAGES.map((page
 
 /** A catalogue without Latin letters whose texts are 40 % longer: a Chinese character is two letters wide. */
 const MADE_UP = `
-  import { en } from '${ROOT}/src/console/texts/en.ts';
+  import { en } from '${ROOT}/src/features/console/front-end/texts/en.ts';
   const signOf = (text) => String.fromCharCode(0x4e00 + [...text].reduce((sum, one) => (31 * sum + one.charCodeAt(0)) % 20000, 0));
   const stretched = (one) =>
     typeof one === 'string' ? signOf(one).repeat(Math.ceil(0.7 * one.length))
