@@ -245,23 +245,25 @@ describe('startCluster', () => {
 });
 
 describe('the host program', () => {
-  it('LIBRARY-I1 sees no change of its process, and exits by itself', async () => {
+  it('LIBRARY-I1 sees no change of its process but one exit listener, and exits by itself', async () => {
     const script = `
       const { cachedDataVersionTag: v8Flags } = await import('node:v8');
-      const listeners = () => process.eventNames().map((name) => [name, process.listenerCount(name)]);
+      const listeners = () => process.eventNames().filter((name) => name !== 'exit').map((name) => [name, process.listenerCount(name)]);
       const state = () => JSON.stringify([process.title, process.env, listeners(), v8Flags()]);
       const before = state();
+      const ownListeners = process.listenerCount('exit');
       const etcd = await startEtcd();
       const cluster = await startCluster(3);
       const during = state();
+      const added = process.listenerCount('exit') - ownListeners;
       const response = await fetch(etcd.endpoints[0] + '/v3/cluster/member/list', { method: 'POST', body: '{}' });
       const { members } = await response.json();
       await Promise.all([etcd.stop(), cluster.stop()]);
-      console.log(members[0].name, during === before || during + before);`;
+      console.log(members[0].name, during === before || during + before, added);`;
     const env = { ETCD_NAME: 'from-the-environment', ETCD_HEARTBEAT_INTERVAL: 'invalid' };
     assert.deepEqual(await runHost(script, { env }), {
       code: 0,
-      stdout: 'etcd-ts true\n',
+      stdout: 'etcd-ts true 1\n',
       stderr: '',
     });
   });

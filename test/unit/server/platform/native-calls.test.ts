@@ -34,6 +34,8 @@ function run(t: TestContext, work: string, stop: string) {
     import { startThread } from ${module('workers/thread-start')};
     import { WorkerScript } from ${module('workers/worker-script')};
     const script = new WorkerScript(new URL(${JSON.stringify(pathToFileURL(path))}));
+    const ownListeners = process.listeners('exit');
+    const added = () => process.listeners('exit').filter((one) => !ownListeners.includes(one)).length;
     const aborted = new AbortController();
     const onMessage = () => setTimeout(async () => { ${stop}; }, 50);
     const plan = { name: 'test', youngGenerationMb: 1 };
@@ -67,6 +69,20 @@ for (const [name, work] of Object.entries(WORK)) {
       run(t, `reportLoaded(); ${work}`, exit),
     );
 }
+
+it('the exit listener is removed with the last thread', { skip }, (t) =>
+  run(
+    t,
+    'reportLoaded(); setInterval(() => {}, 9)',
+    `const threads = [await started, await startThread(script, plan)];
+     const counts = [added()];
+     for (const thread of threads) {
+       await stopThread(thread);
+       counts.push(added());
+     }
+     if (counts.join() !== '1,1,0') console.error(counts)`,
+  ),
+);
 
 it('only native-calls.ts terminates a thread', () => {
   const root = new URL('../../../../../src/', import.meta.url);
