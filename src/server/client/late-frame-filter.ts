@@ -49,13 +49,15 @@ export class LateFrameFilter extends Duplex {
     this.cork();
     socket.once('encrypted' in socket ? 'secureConnect' : 'connect', () => {
       socket.on('data', (bytes: Buffer) => this.#receive(bytes));
+      // Frames must wait unfiltered, since their stream may be reset meanwhile. An earlier pause would
+      // stop the TLS handshake, for which the session's first write waits before the session resumes.
+      this.on('pause', () => socket.pause()).on('resume', () => socket.resume());
+      if (this.isPaused()) socket.pause();
       this.uncork();
     });
     socket.on('end', () => this.push(null));
     socket.on('error', (error) => this.destroy(error));
     socket.on('close', () => this.destroy());
-    // Frames must wait unfiltered, since their stream may be reset meanwhile.
-    this.on('pause', () => socket.pause()).on('resume', () => socket.resume());
   }
 
   override _read(): void {}

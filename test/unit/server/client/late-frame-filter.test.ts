@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import type { ServerHttp2Stream } from 'node:http2';
-import type { OnReadOpts, Socket } from 'node:net';
+import type { AddressInfo, OnReadOpts, Socket } from 'node:net';
 import { Duplex } from 'node:stream';
 import { describe, it } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
+import { connect, createServer } from 'node:tls';
 import { FrameType } from '../../../../src/http2/frame.ts';
 import { LateFrameFilter, needsFilter } from '../../../../src/server/client/late-frame-filter.ts';
 import {
@@ -14,6 +15,7 @@ import {
   send,
 } from '../../../support/core/grpc/scripted-members.ts';
 import { data, frame, join, paddedData, ping, reset } from '../../../support/core/http2/frames.ts';
+import { authority, server as serverPair } from '../../../support/tls/secured-listener.ts';
 import { until } from '../../../support/until.ts';
 
 const BODY = Uint8Array.of(1, 2, 3);
@@ -92,6 +94,24 @@ describe('CLIENT-I5: frames of streams that have been reset', () => {
     filter.resume();
     await turn();
     assert.deepEqual(join(passed), ping());
+  });
+
+  it('the session pauses during the TLS handshake -> the handshake completes', async (t) => {
+    const tls = { cert: serverPair.certificate, key: serverPair.key };
+    const server = createServer(tls, (socket) => socket.on('error', ignore).pipe(socket));
+    t.after(() => server.close());
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    const { port } = server.address() as AddressInfo;
+    const to = { host: '127.0.0.1', port, ca: authority.certificate };
+    const passed: Buffer[] = [];
+    const filter = new LateFrameFilter((options) => connect({ ...to, ...options }));
+    t.after(() => filter.destroy());
+    filter.on('data', (bytes) => passed.push(Buffer.from(bytes)));
+    await once(filter.socket, 'connect');
+    // The session does not read while it writes.
+    filter.pause().write(Buffer.from(header(1)), () => filter.resume());
+    await until('the echo', () => passed.length > 0);
+    assert.deepEqual(Buffer.concat(passed), Buffer.from(header(1)));
   });
 
   it('thousands of late responses, larger than the window together -> the connection stays', async (t) => {
