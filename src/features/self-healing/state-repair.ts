@@ -66,6 +66,10 @@ export class StateRepair implements PeriodicTask {
   readonly #ports: StateRepairPorts;
   /** Voters whose state may replace this member's. Not empty while a repair is in progress. */
   #donors: readonly MemberId[] = [];
+  /** The comparison that found `#donors` was made before `#pauseEndMs`, so it starts no repair. */
+  #isPaused = false;
+  /** Each repair saves a copy of the state, so one that does not help is not repeated at once. */
+  #pauseEndMs = -Infinity;
   /** Resolves when the diverged backend is saved to a file. Kept, so that retries save it once. */
   #saving: Promise<void> | undefined;
   /** The comparison in flight, which {@link run} and `#admitSnapshot` share. */
@@ -90,10 +94,10 @@ export class StateRepair implements PeriodicTask {
     member.events.stateReplaced.on(() => {
       this.#donors = [];
       this.#saving = undefined;
-      // A repair that does not help, as when releases hash differently, saves a copy each time.
+      this.#dueMs = -Infinity;
       const failures = provenance.record.isOutvoted ? this.#replacements++ : 0;
-      const delayMs = Math.min(RETRY_MS * 4 ** failures, REPAIR_PAUSE_MS_MAX);
-      this.#dueMs = failures === 0 ? -Infinity : member.clock.monotonicMs() + delayMs;
+      const pauseMs = Math.min(RETRY_MS * 4 ** failures, REPAIR_PAUSE_MS_MAX);
+      if (failures > 0) this.#pauseEndMs = member.clock.monotonicMs() + pauseMs;
       member.raft.resync.cancel();
     });
     member.events.servingChanged.on(() => {
@@ -123,7 +127,8 @@ export class StateRepair implements PeriodicTask {
     if (member.raft.resync.hasArrived) return;
     await this.#compareIfDue();
     await provenance.save();
-    if (this.#donors.length > 0) await this.#requestState();
+    if (this.#donors.length === 0) return;
+    await (this.#isPaused ? this.#avoidLeading() : this.#requestState());
   }
 
   /**
@@ -181,7 +186,8 @@ export class StateRepair implements PeriodicTask {
   }
 
   async #compareIfDue(): Promise<void> {
-    if (this.#donors.length > 0 || this.#ports.member.clock.monotonicMs() < this.#dueMs) return;
+    const isRequesting = this.#donors.length > 0 && !this.#isPaused;
+    if (isRequesting || this.#ports.member.clock.monotonicMs() < this.#dueMs) return;
     this.#comparing ??= this.#compare().finally(() => {
       this.#comparing = undefined;
     });
@@ -191,6 +197,7 @@ export class StateRepair implements PeriodicTask {
   async #compare(): Promise<void> {
     const vote = await this.#vote();
     this.#hasCompared = true;
+    this.#donors = [];
     // Back off by default. `#handleConfirmed` restores the full interval if no problem remains.
     this.#dueMs = this.#ports.member.clock.monotonicMs() + this.#retryMs;
     this.#retryMs = Math.min(2 * this.#retryMs, this.#autoRepairIntervalMs);
@@ -209,6 +216,7 @@ export class StateRepair implements PeriodicTask {
     const { copyIndex, isOutvoted } = provenance.record;
     this.comparisons.same++;
     this.#replacements = 0;
+    this.#pauseEndMs = -Infinity;
     this.#tieSinceMs = undefined;
     this.#saving = undefined;
     provenance.update({
@@ -310,9 +318,12 @@ export class StateRepair implements PeriodicTask {
    * Handles a majority with another hash: rejects clients. {@link run} then requests a snapshot.
    */
   #handleOutvoted(vote: HashVote): void {
-    const { provenance, logger } = this.#ports;
+    const { member, provenance, logger } = this.#ports;
     this.comparisons.different++;
     this.#donors = vote.outvotedBy;
+    const pauseMs = Math.ceil(this.#pauseEndMs - member.clock.monotonicMs());
+    this.#isPaused = pauseMs > 0;
+    if (this.#isPaused) this.#dueMs = Math.min(this.#dueMs, this.#pauseEndMs);
     this.#tieSinceMs = undefined;
     provenance.update({ isOutvoted: true, dissenters: [] });
     this.#updateServing();
@@ -320,7 +331,7 @@ export class StateRepair implements PeriodicTask {
     if (this.#saving !== undefined) return;
     logger.error(
       'this member has diverged from the majority; rejecting clients until its backend is replaced',
-      voteFields(vote),
+      { ...voteFields(vote), ...(this.#isPaused && { 'next-repair-in-ms': pauseMs }) },
     );
   }
 
@@ -368,6 +379,15 @@ export class StateRepair implements PeriodicTask {
     if (!raft.isLeader) return;
     raft.resync.cancel();
     await leadership.request({ reason: 'repair', among: this.#donors });
+  }
+
+  /**
+   * During the pause, this member must still not lead: it could send no snapshot and archive no log.
+   * A transfer holds up writes, so one that fails is repeated only after the next comparison.
+   */
+  async #avoidLeading(): Promise<void> {
+    await this.#stepDown();
+    if (this.#ports.member.raft.isLeader) this.#donors = [];
   }
 
   /**

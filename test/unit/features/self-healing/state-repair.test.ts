@@ -1,41 +1,116 @@
 import assert from 'node:assert/strict';
-import { it } from 'node:test';
+import { describe, it } from 'node:test';
 import {
   StateRepair,
   type StateRepairPorts,
 } from '../../../../src/features/self-healing/state-repair.ts';
 
 const ignore = (): void => undefined;
+const INTERVAL_MS = 1000;
+const [OWN, LEADER, MAJORITY_HASH] = [1n, 2n, 7];
+const REPORT = {
+  history: '',
+  isOutvoted: false,
+  mountPoints: {},
+  isCopy: false,
+  isTrusted: true,
+  term: 1,
+  appliedIndex: 5,
+  revision: 5,
+  nonces: [],
+};
 
-it('a repair that does not help -> the next comparison waits longer each time', async () => {
-  let nowMs = 0;
+/** A follower whose hash differs from its two peers', even after it has installed their state. */
+function outvotedMember() {
+  const world = { nowMs: 0, hash: 8, leader: LEADER, mayTransfer: true, transfers: 0 };
+  const savedAtMs: number[] = [];
   let replaceState = ignore;
+  let rejection: string | undefined;
+  const members = [OWN, LEADER, 3n].map((id) => ({ id }));
   const member = {
-    clock: { monotonicMs: () => nowMs },
+    clock: { monotonicMs: () => world.nowMs },
     events: {
       stateReplaced: { on: (listener: () => void) => (replaceState = listener) },
       servingChanged: { on: ignore },
     },
-    raft: { resync: { cancel: ignore } },
-    alarms: { list: () => [] },
-    divergence: {},
-    health: { stateCondition: { set: ignore } },
-    conditions: {},
-    // Only a comparison reads the store.
-    get store(): never {
-      throw new Error('compared');
+    cluster: { localId: OWN, members, member: (id: bigint) => members[Number(id) - 1] },
+    raft: {
+      id: OWN,
+      appliedIndex: 5,
+      resync: { cancel: ignore, expect: ignore },
+      get leader() {
+        return world.leader;
+      },
+      get isLeader() {
+        return world.leader === OWN;
+      },
     },
+    leadership: {
+      request: () => {
+        world.transfers++;
+        if (world.mayTransfer) world.leader = LEADER;
+      },
+    },
+    store: {
+      currentRevision: 5,
+      scanHashKv: () => ({ hash: world.hash, compactRevision: 0, isComparable: true }),
+    },
+    stateSnapshot: () => ({ close: ignore }),
+    alarms: { list: () => [], isActive: () => false },
+    divergence: {},
+    health: { stateCondition: { set: (_source: string, why?: string) => (rejection = why) } },
   };
-  const provenance = { record: { isOutvoted: true, dissenters: [] }, save: ignore };
-  const repair = new StateRepair(1000, { member, provenance } as unknown as StateRepairPorts);
+  const record = { isOutvoted: false, dissenters: [], copyIndex: 0 };
+  const ports = {
+    member,
+    provenance: { record, save: ignore, update: (part: object) => Object.assign(record, part) },
+    logger: { info: ignore, warn: ignore, error: ignore },
+    askPeers: () =>
+      members.slice(1).map(({ id }) => ({ id, hash: { hash: MAJORITY_HASH, compactRevision: 0 } })),
+    callPeer: (_peer: unknown, request: string) =>
+      request === 'report' ? JSON.stringify(REPORT) : replaceState(),
+    putAside: () => savedAtMs.push(world.nowMs),
+  };
+  const repair = new StateRepair(INTERVAL_MS, ports as unknown as StateRepairPorts);
+  const runFor = async (durationMs: number): Promise<void> => {
+    const endMs = world.nowMs + durationMs;
+    for (; world.nowMs < endMs; world.nowMs += repair.intervalMs) await repair.run();
+  };
+  return { world, savedAtMs, runFor, serves: () => rejection === undefined };
+}
 
-  for (const pauseMs of [0, 2000, 8000, 32_000]) {
-    replaceState();
-    if (pauseMs > 0) {
-      nowMs += pauseMs - 1;
-      await repair.run();
-      nowMs++;
-    }
-    await assert.rejects(repair.run(), /compared/);
-  }
+describe('a repair that does not help', () => {
+  it('is repeated after growing pauses', async () => {
+    const { savedAtMs, runFor } = outvotedMember();
+    await runFor(100_000);
+    assert.deepEqual(savedAtMs, [0, 250, 2250, 10_250, 42_250]);
+  });
+
+  it('the cause goes away -> serves within an interval, and repairs a new fault at once', async () => {
+    const { world, savedAtMs, runFor, serves } = outvotedMember();
+    await runFor(50_000);
+    assert.equal(serves(), false);
+    world.hash = MAJORITY_HASH;
+    await runFor(INTERVAL_MS);
+    assert.equal(serves(), true);
+    world.hash++;
+    await runFor(INTERVAL_MS);
+    assert.ok(savedAtMs.length > 5);
+  });
+
+  it('elected during the pause -> transfers leadership at once, and saves no copy', async () => {
+    const { world, savedAtMs, runFor } = outvotedMember();
+    await runFor(50_000);
+    world.leader = OWN;
+    await runFor(1);
+    assert.deepEqual([world.leader, savedAtMs.length], [LEADER, 5]);
+  });
+
+  it('that transfer fails -> it is repeated after each comparison, not at each run', async () => {
+    const { world, runFor } = outvotedMember();
+    await runFor(50_000);
+    Object.assign(world, { leader: OWN, mayTransfer: false });
+    await runFor(4 * INTERVAL_MS);
+    assert.equal(world.transfers, 5);
+  });
 });
