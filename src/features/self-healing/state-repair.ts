@@ -95,6 +95,7 @@ export class StateRepair implements PeriodicTask {
       this.#donors = [];
       this.#saving = undefined;
       this.#dueMs = -Infinity;
+      this.#retryMs = RETRY_MS;
       const failures = provenance.record.isOutvoted ? this.#replacements++ : 0;
       const pauseMs = Math.min(RETRY_MS * 4 ** failures, REPAIR_PAUSE_MS_MAX);
       if (failures > 0) this.#pauseEndMs = member.clock.monotonicMs() + pauseMs;

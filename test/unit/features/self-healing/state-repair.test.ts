@@ -21,7 +21,7 @@ const REPORT = {
 };
 
 /** A follower whose hash differs from its two peers', even after it has installed their state. */
-function outvotedMember() {
+function outvotedMember(intervalMs = INTERVAL_MS) {
   const world = { nowMs: 0, hash: 8, leader: LEADER, mayTransfer: true, transfers: 0 };
   const savedAtMs: number[] = [];
   let replaceState = ignore;
@@ -71,7 +71,7 @@ function outvotedMember() {
       request === 'report' ? JSON.stringify(REPORT) : replaceState(),
     putAside: () => savedAtMs.push(world.nowMs),
   };
-  const repair = new StateRepair(INTERVAL_MS, ports as unknown as StateRepairPorts);
+  const repair = new StateRepair(intervalMs, ports as unknown as StateRepairPorts);
   const runFor = async (durationMs: number): Promise<void> => {
     const endMs = world.nowMs + durationMs;
     for (; world.nowMs < endMs; world.nowMs += repair.intervalMs) await repair.run();
@@ -98,6 +98,15 @@ describe('a repair that does not help', () => {
     assert.ok(savedAtMs.length > 5);
   });
 
+  it('with a long interval -> the comparisons after each repair begin at a short one', async () => {
+    const { world, savedAtMs, runFor, serves } = outvotedMember(600_000);
+    await runFor(43_000);
+    assert.equal(savedAtMs.length, 5);
+    world.hash = MAJORITY_HASH;
+    await runFor(1000);
+    assert.equal(serves(), true);
+  });
+
   it('elected during the pause -> transfers leadership at once, and saves no copy', async () => {
     const { world, savedAtMs, runFor } = outvotedMember();
     await runFor(50_000);
@@ -111,6 +120,6 @@ describe('a repair that does not help', () => {
     await runFor(50_000);
     Object.assign(world, { leader: OWN, mayTransfer: false });
     await runFor(4 * INTERVAL_MS);
-    assert.equal(world.transfers, 5);
+    assert.equal(world.transfers, 4);
   });
 });
