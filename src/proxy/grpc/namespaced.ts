@@ -66,6 +66,9 @@ class Namespaced implements Upstream {
       get endpoint() {
         return call.endpoint;
       },
+      get isAtLiveMember() {
+        return call.isAtLiveMember;
+      },
       send: (message) =>
         forward(
           () => rule.enter(message),

@@ -30,6 +30,8 @@ export interface UpstreamEvents {
 export interface UpstreamCall {
   /** The endpoint that serves the call, or has served it last. */
   readonly endpoint?: string | undefined;
+  /** Whether the call is open at a member that is not frozen. A proxy is no member. */
+  readonly isAtLiveMember?: boolean | undefined;
   /** Returns false on backpressure. Wait for `onDrain` then: the send buffer has no limit. */
   send(message: Uint8Array): boolean;
   halfClose(): void;

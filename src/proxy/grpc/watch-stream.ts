@@ -9,6 +9,7 @@ import { failureOf } from '../../member/api/rpc-errors.ts';
 import { WatchResponse, WatchService } from '../../pb/index.ts';
 import { retain } from '../../server/client/attempt.ts';
 import { rejectionOf } from '../../server/client/retry-rules.ts';
+import type { LeaderStreams, ServedStream } from './leader-streams.ts';
 import { findMovable, findObstacle, isDenial, type Obstacle } from './resumption-check.ts';
 import { hasToken, type Metadata, type Upstream } from './upstream.ts';
 import type { Opener, UpstreamWatcher } from './upstream-watcher.ts';
@@ -18,8 +19,8 @@ import { WatchMultiplexer } from './watch-multiplexer.ts';
 const RETRY_MS = 250;
 /** The interval of progress requests while a watcher waits for a notification. */
 const PROGRESS_MS = 100;
-/** A member ends a stream about this long after it has redirected it, if it finds no leader. */
-const LEADERLESS_MS_MAX = 4000;
+/** How long clients wait for a leader, unless their member waits longer (`LeaderStreams`). */
+const LEADERLESS_MS = 4000;
 /** How long watchers wait for a sick member rather than be cancelled by a healthy one. */
 export const HOLD_MS_MAX = 30_000;
 /** How long they wait if the others deny them. Their clients must then log in again. */
@@ -37,6 +38,7 @@ export interface WatchStreamPorts {
   readonly upstream: Upstream;
   readonly clock: RunningClock;
   readonly scheduler: Pick<Scheduler, 'after'>;
+  readonly leaderStreams: Pick<LeaderStreams, 'isServedAt'>;
   /** Moves watchers to a new stream. Each stays on this one until a member has accepted it there. */
   readonly move: (watchers: readonly UpstreamWatcher[], use: StreamUse) => void;
   /** Called when the last watcher has left, and the stream is closed. */
@@ -56,7 +58,7 @@ type Placement =
 
 const FOLLOWING: Placement = { state: 'following' };
 
-export class WatchStream {
+export class WatchStream implements ServedStream {
   readonly watchers: Set<UpstreamWatcher> = new Set();
   use: StreamUse;
   readonly credentials: Metadata;
@@ -88,6 +90,14 @@ export class WatchStream {
   /** Whether it is at a sick member, which its watchers are leaving or cannot leave. */
   get isHeld(): boolean {
     return this.#heldSinceMs !== undefined;
+  }
+
+  get endpoint(): string | undefined {
+    return this.#multiplexer?.call.endpoint;
+  }
+
+  get awaitsLeader(): boolean {
+    return this.#leaderAwaitedSinceMs !== undefined;
   }
 
   get isPaused(): boolean {
@@ -284,10 +294,11 @@ export class WatchStream {
       return this.#onEnd(multiplexer, failureOf('SERVER_REDIRECTED'));
     if (isParked) this.#retryAfter(RETRY_MS, () => void this.#tryToMove());
     // If the advice to move is not repeated, the member has recovered.
-    else this.#retryAfter(LEADERLESS_MS_MAX, () => this.#forgetSickness());
-    const isCutOff = obstacle === 'denied' && nowMs - this.#leaderlessMs < LEADERLESS_MS_MAX / 2;
+    else this.#retryAfter(LEADERLESS_MS, () => this.#forgetSickness());
+    const isCutOff = obstacle === 'denied' && nowMs - this.#leaderlessMs < LEADERLESS_MS / 2;
     if (obstacle !== 'no-leader' && !isCutOff) return;
-    if (runningMsSince(clock, (this.#leaderAwaitedSinceMs ??= nowMs)) < LEADERLESS_MS_MAX) return;
+    if (runningMsSince(clock, (this.#leaderAwaitedSinceMs ??= nowMs)) < LEADERLESS_MS) return;
+    if (this.#ports.leaderStreams.isServedAt(this.endpoint)) return;
     for (const { owner } of this.watchers) owner.onLeaderLost(failureOf('SERVER_NO_LEADER'));
   }
 

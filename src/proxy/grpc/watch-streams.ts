@@ -1,5 +1,6 @@
 /** The proxy's Watch streams to the cluster, and which watchers share one. */
 import type { Scheduler, Timer } from '../../base/ports/scheduler.ts';
+import { LeaderStreams } from './leader-streams.ts';
 import { findObstacle } from './resumption-check.ts';
 import { hasToken } from './upstream.ts';
 import type { Opener, UpstreamWatcher } from './upstream-watcher.ts';
@@ -34,10 +35,12 @@ export class WatchStreams {
   /** All streams, the one that was polled longest ago first. */
   readonly #all = new Set<WatchStream>();
   readonly #byWatcher = new Map<UpstreamWatcher, WatchStream>();
+  readonly #leaderStreams: LeaderStreams;
   #timer: Timer | undefined = undefined;
 
   constructor(ports: WatchStreamsPorts) {
     this.#ports = ports;
+    this.#leaderStreams = new LeaderStreams(ports.upstream);
   }
 
   streamOf(watcher: UpstreamWatcher): WatchStream | undefined {
@@ -87,10 +90,13 @@ export class WatchStreams {
       streams.delete(empty);
       this.#all.delete(empty);
       if (streams.size === 0) this.#byPool.delete(pool);
-      if (this.#all.size === 0) this.#timer?.cancel();
+      if (this.#all.size > 0) return;
+      this.#timer?.cancel();
+      this.#leaderStreams.update([]);
     };
     const stream = new WatchStream(credentials, use, {
       ...this.#ports,
+      leaderStreams: this.#leaderStreams,
       onEmpty,
       move: (watchers, newUse) => this.#move(watchers, () => this.#open(opener, newUse)),
     });
@@ -102,6 +108,7 @@ export class WatchStreams {
 
   #refresh(): void {
     const streams = [...this.#all];
+    this.#leaderStreams.update(streams);
     const newest = streams.reduce((most, { next }) => Math.max(most, next), 0);
     for (const stream of streams.slice(0, REFRESH.batch)) {
       this.#all.delete(stream);

@@ -79,6 +79,11 @@ export class Attempt implements StreamOwner {
     this.#listen(this.#stream);
   }
 
+  get isAtLiveMember(): boolean {
+    const { subchannel, transport } = this.#route;
+    return subchannel.health.isLiveMember && !transport.isAbandoned;
+  }
+
   /** Sends a message with its gRPC prefix. Returns false on backpressure. */
   write(frame: Uint8Array): boolean {
     if (this.#stream.writableEnded) return true;

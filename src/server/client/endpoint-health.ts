@@ -27,12 +27,16 @@ export type HealthState = keyof typeof COSTS;
 
 /** A member is silent after this many ticks, plus two round trips, without an expected response. */
 const SILENT_TICKS = 4;
+/** A member that is silent for this long is taken for frozen, not just busy. */
+const FROZEN_TICKS = 40;
 /** A member that reaches no peer redirects calls, but passes probes until it has lost its leader. */
 const REDIRECT_TICKS = 10;
 
 export class EndpointHealth {
   /** Ticks since the first request after the member's last response; -1 if there was none. */
   quietTicks = -1;
+  /** Another gRPC proxy has no health service, by which it is recognized. */
+  isProxy = false;
   #reported: HealthState = 'unknown';
   #redirectTicks = 0;
   /** The shortest that a probe has taken. */
@@ -42,6 +46,10 @@ export class EndpointHealth {
     if (this.quietTicks >= SILENT_TICKS + Math.round((2 * (this.#roundTripMs ?? 0)) / TICK_MS))
       return 'silent';
     return this.#redirectTicks > 0 ? 'redirect' : this.#reported;
+  }
+
+  get isLiveMember(): boolean {
+    return !this.isProxy && this.quietTicks < FROZEN_TICKS;
   }
 
   /** Among silent members, the one that has responded last is the best. */

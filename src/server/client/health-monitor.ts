@@ -30,6 +30,8 @@ const PROBE_TICKS = 10;
 const PROBE_TICKS_MAX = 100;
 
 const CHECK = HealthService.methods.Check.path;
+/** The probe of another gRPC proxy, which forwards it to a member. */
+const STATUS = MaintenanceService.methods.Status.path;
 const EMPTY_REQUEST = framedMessage(0, new Uint8Array(0));
 const NOT_SERVING = HealthCheckResponse.encode({ status: ServingStatus.NOT_SERVING });
 const RESPONSE_BYTES_MAX = 64 * 1024;
@@ -43,7 +45,6 @@ type ProbeKind = keyof typeof METADATA;
 
 interface Probing {
   readonly inFlight: Map<ProbeKind, { readonly attempt: Attempt; readonly tick: number }>;
-  path: string;
   /** The state as of the last check for a change. */
   state: HealthState;
 }
@@ -90,7 +91,7 @@ export class HealthMonitor {
   #probingOf(subchannel: Subchannel): Probing {
     let probing = this.#probing.get(subchannel);
     if (probing === undefined) {
-      probing = { inFlight: new Map(), path: CHECK, state: 'unknown' };
+      probing = { inFlight: new Map(), state: 'unknown' };
       this.#probing.set(subchannel, probing);
     }
     return probing;
@@ -118,8 +119,7 @@ export class HealthMonitor {
   }
 
   #probe(subchannel: Subchannel, kind: ProbeKind): void {
-    const probing = this.#probingOf(subchannel);
-    const { inFlight, path } = probing;
+    const { inFlight } = this.#probingOf(subchannel);
     const transport = subchannel.available;
     if (inFlight.has(kind) || subchannel.transports.every(({ state }) => state === 'connecting'))
       return;
@@ -134,8 +134,7 @@ export class HealthMonitor {
     const onEnd = (failure: CallFailure | undefined): void => {
       inFlight.delete(kind);
       if (kind === 'liveness' || transport.isLost || failure?.progress === 'untaken') return;
-      // Another gRPC proxy has no health service, but forwards this call to a member.
-      if (failure?.code === 'Unimplemented') probing.path = MaintenanceService.methods.Status.path;
+      if (failure?.code === 'Unimplemented') subchannel.health.isProxy = true;
       const state = isServing ? stateAfter(failure) : 'not-serving';
       subchannel.health.noteProbe(state, clock.monotonicMs() - sentMs);
       this.#attractCalls(subchannel);
@@ -143,6 +142,7 @@ export class HealthMonitor {
       for (const owner of subchannel.transports.flatMap(({ owners }) => owners))
         owner.reportLeaderless();
     };
+    const path = subchannel.health.isProxy ? STATUS : CHECK;
     const request = { path, metadata: METADATA[kind], messageBytesMax: RESPONSE_BYTES_MAX };
     const attempt = new Attempt({ subchannel, transport }, request, { onMessage, onEnd });
     inFlight.set(kind, { attempt, tick: this.#ticks });

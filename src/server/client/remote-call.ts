@@ -82,6 +82,11 @@ export class RemoteCall implements Expiring, RoutedCall, CallEvents {
     return this.subchannel?.endpoint.text;
   }
 
+  /** Whether the call is open at a member that is not frozen. A proxy is no member. */
+  get isAtLiveMember(): boolean {
+    return this.#attempt?.isAtLiveMember === true;
+  }
+
   get stayAt(): string | undefined {
     return this.#options.stayAt;
   }

@@ -24,19 +24,25 @@ import { ManualTime } from '../peer/manual-time.ts';
 const ignore = (): void => undefined;
 
 export class PlayedCall implements UpstreamCall {
-  readonly endpoint = 'sick:2379';
+  endpoint = 'sick:2379';
   readonly options: UpstreamOptions;
   readonly events: UpstreamEvents;
   readonly requests: WatchRequest[] = [];
   isOpen = true;
+  isSilent = false;
   halfClose: () => void = ignore;
   pause: () => void = ignore;
   resume: () => void = ignore;
   #accepted = 0;
 
   constructor(options: UpstreamOptions, events: UpstreamEvents) {
+    this.endpoint = options.stayAt ?? this.endpoint;
     this.options = options;
     this.events = events;
+  }
+
+  get isAtLiveMember(): boolean {
+    return this.isOpen && !this.isSilent;
   }
 
   /** The start revisions of all create requests. */
@@ -83,7 +89,10 @@ export class PlayedCall implements UpstreamCall {
 /** A cluster at revision 4 that the test plays, with one watcher from revision 5 on. */
 export class PlayedCluster implements Upstream {
   readonly time: ManualTime = new ManualTime();
+  /** The calls that carry watchers. */
   readonly calls: PlayedCall[] = [];
+  /** The calls of `LeaderStreams`. */
+  readonly leaderCalls: PlayedCall[] = [];
   /** What the followers were told. */
   readonly told: Set<string> = new Set();
   readonly watches: SharedWatches = new SharedWatches({
@@ -96,6 +105,8 @@ export class PlayedCluster implements Upstream {
   readonly first: Follower = this.follow('a', 5);
   compactRevision = 0;
   readFailure: RpcFailure | undefined;
+  /** Whether the member rejects the calls of `LeaderStreams`. */
+  isLeaderLost = false;
 
   constructor() {
     this.last.accept(4);
@@ -114,8 +125,11 @@ export class PlayedCluster implements Upstream {
   }
 
   open(_path: string, options: UpstreamOptions, events: UpstreamEvents): UpstreamCall {
-    this.calls.push(new PlayedCall(options, events));
-    return this.last;
+    const call = new PlayedCall(options, events);
+    const isLeaderCall = options.stayAt !== undefined && !call.isParked;
+    (isLeaderCall ? this.leaderCalls : this.calls).push(call);
+    if (isLeaderCall && this.isLeaderLost) call.cancel();
+    return call;
   }
 
   follow(

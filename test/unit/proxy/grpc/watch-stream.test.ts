@@ -78,6 +78,7 @@ describe('PROXY-I11: a watch stream whose member is sick', () => {
     it(`it ${name}, and no other has a leader -> tells the clients when a member would, and stays open`, async () => {
       const cluster = new PlayedCluster();
       cluster.readFailure = NO_LEADER;
+      cluster.isLeaderLost = true;
       await fallSick(cluster);
       await cluster.pass(3000);
       assert.equal(cluster.told.has('a no leader'), name === 'has no leader');
@@ -101,6 +102,7 @@ describe('PROXY-I11: a watch stream whose member is sick', () => {
   it('the proxy pauses during an election -> the wait for a leader goes on afterwards', async () => {
     const cluster = new PlayedCluster();
     cluster.readFailure = NO_LEADER;
+    cluster.isLeaderLost = true;
     await cluster.end(REDIRECTED);
     cluster.time.pause(13_000);
     await cluster.pass(3000);
@@ -188,6 +190,7 @@ describe('PROXY-I13: a watch stream with a token', () => {
       const [cluster, sick] = withToken();
       assert.deepEqual(sick.options.metadata, { token: 'old' });
       cluster.readFailure = failure;
+      cluster.isLeaderLost = true;
       await repeat(cluster, 4000, () => sick.events.onLeaderless?.());
       assert.equal(cluster.told.size, 0);
       await repeat(cluster, 1000, () => sick.events.onLeaderless?.());

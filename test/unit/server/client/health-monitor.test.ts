@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { failureOf } from '../../../../src/member/api/rpc-errors.ts';
 import { ServingStatus } from '../../../../src/pb/index.ts';
-import { EndpointHealth } from '../../../../src/server/client/endpoint-health.ts';
+import { EndpointHealth, TICK_MS } from '../../../../src/server/client/endpoint-health.ts';
 import {
   failWith,
   type Handler,
@@ -106,6 +106,27 @@ describe('CLIENT-I4: the health of endpoints', () => {
     assert.deepEqual([...seen], ['message', 'no leader']);
   });
 
+  const endings: Readonly<Record<string, (member: ScriptedChannel['a']) => void>> = {
+    freezes: (member) => member.freeze(),
+    disconnects: (member) => member.disconnect(),
+    'turns out to be a proxy': (member) => Object.assign(member, { onProbe: UNIMPLEMENTED }),
+  };
+  for (const [name, end] of Object.entries(endings)) {
+    it(`a stream is at a live member, also without a leader, until that ${name}`, async (t) => {
+      const channel = await ScriptedChannel.start(t, { ...PROXY, hasTwo: false });
+      const { a, client } = channel;
+      a.onCall = (stream) => send(stream, '');
+      a.onProbe = NO_LEADER;
+      const call = client.open(PATH, {}, { onMessage: () => undefined, onEnd: () => undefined });
+      await channel.passUntil(
+        'a live member',
+        () => channel.troubleOf(a) === 'no-leader' && call.isAtLiveMember,
+      );
+      end(a);
+      await channel.passUntil('no live member', () => !call.isAtLiveMember);
+    });
+  }
+
   it('all members pause alike -> no call fails', async (t) => {
     const channel = await ScriptedChannel.start(t, PROXY);
     const { a, b } = channel;
@@ -145,6 +166,13 @@ describe('CLIENT-I4: the health of endpoints', () => {
     assert.equal(await channel.settled(channel.call({ isRepeatable: true }), 100), 'a');
     channel.a.thaw();
     assert.equal(await write, 'a');
+  });
+
+  it('a member counts as live until it has been silent for 4 s', () => {
+    const health = new EndpointHealth();
+    health.noteRequest();
+    while (health.isLiveMember) health.tick();
+    assert.equal(health.quietTicks * TICK_MS, 4000);
   });
 
   it('a distant member may be quiet for longer, but one slow probe does not extend that', () => {
