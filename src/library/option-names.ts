@@ -1,12 +1,12 @@
 import { FLAG_NAMES, FLAGS, type FlagName } from '../member/config/flag-table.ts';
 
-/** Flags that concern the process and not the member, or that would make it a proxy. */
+/** Flags that concern the process and not the member, would make it a proxy, or can only fail its start. */
 const COMMAND_LINE_ONLY =
-  /^(config-file|version|connection-threads|logger|log-outputs|enable-log-rotation|proxy.*|discovery-fallback)$/;
+  /^(config-file|version|connection-threads|logger|log-outputs|enable-log-rotation|proxy.*|discovery-(fallback|proxy))$/;
 
 /** A flag without an effect is no option: by default there is no log that could warn of it. */
 function isOption(flag: FlagName): boolean {
-  return FLAGS[flag].support.state === 'built' && !COMMAND_LINE_ONLY.test(flag);
+  return FLAGS[flag].ignored === undefined && !COMMAND_LINE_ONLY.test(flag);
 }
 
 /** The flag of each option. `npm run generate` writes `flag-options.ts` from this. */

@@ -15,6 +15,8 @@ export interface V2DiscoveryConfig {
    * member IDs unique.
    */
   readonly token: string;
+  /** Whether `--discovery-proxy` is set. */
+  readonly needsProxy: boolean;
 }
 
 export interface V3DiscoveryConfig {
@@ -35,7 +37,8 @@ export interface V3DiscoveryConfig {
 
 /** Undefined if no discovery service is set. `values` must have passed {@link checkDiscovery}. */
 export function discoveryConfig(values: FlagValues): DiscoveryConfig | undefined {
-  if (values.discovery !== '') return { api: 'v2', token: values.discovery };
+  if (values.discovery !== '')
+    return { api: 'v2', token: values.discovery, needsProxy: values['discovery-proxy'] !== '' };
   const endpoints = values['discovery-endpoints'];
   if (endpoints.length === 0) return undefined;
   return {

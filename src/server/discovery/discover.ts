@@ -6,6 +6,7 @@ import type { Registration } from '../../member/data-dir/bootstrap-plan.ts';
 import { ClusterClient } from '../client/cluster-client.ts';
 import { clientDialTls } from '../client/dial-tls.ts';
 import { realClock, realScheduler } from '../platform/real-ports.ts';
+import { DiscoveryError } from './errors.ts';
 import { EtcdRegistry } from './etcd-registry.ts';
 import { type JoinPorts, joinRegistry, readRegistry } from './join-registry.ts';
 import type { Registry } from './registry.ts';
@@ -40,6 +41,12 @@ async function withRegistry<T>(
   logger: Logger,
   use: (registry: Registry, ports: JoinPorts) => Promise<T>,
 ): Promise<T> {
+  if (config.api === 'v2' && config.needsProxy) {
+    throw new DiscoveryError(
+      'DISCOVERY_NEEDS_PROXY',
+      'discovery: --discovery-proxy is not implemented; unset it to connect directly, or use --initial-cluster',
+    );
+  }
   const registry =
     config.api === 'v2'
       ? new V2Registry(new URL(config.token))

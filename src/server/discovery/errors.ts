@@ -13,6 +13,8 @@ export type DiscoveryErrorCode =
   | 'DISCOVERY_ID_TAKEN'
   /** The endpoint responds, but is not a discovery service. */
   | 'DISCOVERY_BAD_ENDPOINT'
+  /** The service must be reached through an HTTP proxy, which is not implemented. */
+  | 'DISCOVERY_NEEDS_PROXY'
   /** The service is temporarily unavailable. */
   | 'DISCOVERY_UNAVAILABLE';
 

@@ -124,8 +124,31 @@ describe('v2 discovery served by etcd-ts', { skip }, () => {
     assert.equal(await etcdctl(member.endpoint, 'get', 'x'), 'x\ny\n');
   });
 
+  const PROXY = '--discovery-proxy=http://127.0.0.1:1';
+
+  it('--discovery-proxy -> a start that needs the service fails, without bypassing the proxy', async () => {
+    const url = await tokenFor('1');
+    const member = await launch('etcd-ts', 'a', `--discovery=${url}`, PROXY);
+    assert.equal(await member.exited, 1);
+    assert.match(member.log, /--discovery-proxy is not implemented/);
+    // The only slot is still free.
+    await (await launch('etcd-ts', 'b', `--discovery=${url}`)).untilServing();
+  });
+
   for (const kind of KINDS) {
     const options = { skip: kind === 'etcd' && NO_DISCOVERY };
+
+    it(
+      `${kind}: --discovery-proxy, with data or without discovery -> starts`,
+      options,
+      async () => {
+        const member = await launch(kind, 'a', `--discovery=${await tokenFor('1')}`);
+        await member.untilServing();
+        await member.stop();
+        await member.restart(PROXY);
+        processes.push(await MemberProcess.start({ kind, flags: [PROXY] }));
+      },
+    );
 
     it(`${kind}: the cluster is full -> startup fails`, options, async () => {
       const discovery = `--discovery=${await tokenFor('1')}`;

@@ -8,8 +8,6 @@ import { choiceHint } from '../value-hints.ts';
 const CLIENT = 'http://localhost:2379';
 const PEER = 'http://localhost:2380';
 
-const NO_PROXY = 'an HTTP proxy for the discovery service is not implemented';
-
 const V2_STAGES = ['write-only', 'write-only-skip-check', 'write-only-drop-data', 'gone'];
 
 /** etcd 3.6 accepts any string in YAML, since it ignores the value. */
@@ -81,9 +79,11 @@ export const CLUSTERING_FLAGS = {
     '',
     'URL of this cluster at a v2 discovery service. Replaces --initial-cluster.',
   ),
-  'discovery-proxy': flag(text, '', 'HTTP proxy for requests to the v2 discovery service.', {
-    refused: NO_PROXY,
-  }),
+  'discovery-proxy': flag(
+    text,
+    '',
+    'HTTP proxy for requests to the v2 discovery service. Not implemented: a start that needs that service fails, and any other ignores this flag.',
+  ),
   'discovery-fallback': flag(
     choice(['exit', 'proxy']),
     'exit',

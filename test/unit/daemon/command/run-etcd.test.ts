@@ -144,11 +144,6 @@ describe('run-etcd: without starting a server', () => {
     [['--heartbeat-interval', '0'], '--heartbeat-interval must be >0 (set to 0ms)'],
     [['--auth-token=x'], '--auth-token: auth: invalid auth options: unknown token type "x"'],
     [
-      ['--discovery-proxy=x'],
-      'refused to start with --discovery-proxy ' +
-        '(an HTTP proxy for the discovery service is not implemented)',
-    ],
-    [
       ['--log-outputs', '/no/such/folder/x'],
       'open sink "/no/such/folder/x": ' +
         "ENOENT: no such file or directory, open '/no/such/folder/x'",

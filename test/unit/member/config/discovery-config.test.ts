@@ -61,7 +61,7 @@ describe('discoveryConfig', () => {
   it('--discovery -> the URL is the token of the cluster', async () => {
     const url = 'http://d.example/t';
     const { config } = await load({ argv: ['--discovery', url] });
-    assert.deepEqual(config.discovery, { api: 'v2', token: url });
+    assert.deepEqual(config.discovery, { api: 'v2', token: url, needsProxy: false });
     assert.equal(config.initialClusterToken, url);
     await assert.rejects(load({ argv: ['--discovery=d.example/t'] }), { code: 'CONFIG_INVALID' });
   });

@@ -127,7 +127,7 @@ describe('former-flags: environment', () => {
     assert.equal(config.peerTls.accepting?.requiresClientCert, true);
   });
 
-  it('ETCD_EXPERIMENTAL_ENABLE_V2V3 -> an error that suggests --enable-v2', () =>
+  it('CFG-I3: ETCD_EXPERIMENTAL_ENABLE_V2V3 -> an error that suggests --enable-v2', () =>
     assert.rejects(load({ env: { ETCD_EXPERIMENTAL_ENABLE_V2V3: '/v2' } }), {
       code: 'CONFIG_REFUSED',
       message:

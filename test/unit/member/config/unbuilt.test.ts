@@ -20,30 +20,21 @@ function otherValue(name: FlagName): string {
 
 describe('flags for unimplemented features', () => {
   for (const name of FLAG_NAMES) {
-    const { support } = FLAGS[name];
-    if (support.state === 'built') continue;
+    const { ignored } = FLAGS[name];
+    if (ignored === undefined) continue;
     const argv = [`--${name}=${otherValue(name)}`];
 
-    if (support.state === 'refused') {
-      it(`CFG-I3: ${argv.join(' ')} -> rejected`, async () => {
-        await assert.rejects(load({ argv }), {
-          code: 'CONFIG_REFUSED',
-          message: `refused to start with --${name} (${support.because})`,
-        });
-      });
-    } else {
-      it(`CFG-I4: ${argv.join(' ')} -> a warning`, async () => {
-        const { notices } = await load({ argv });
-        const warnings = notices.filter(({ message }) => message.startsWith(`--${name} has no`));
-        assert.deepEqual(warnings, [
-          {
-            level: 'warn',
-            message: `--${name} has no effect: ${support.because}`,
-            fields: { 'flag-name': name },
-          },
-        ]);
-      });
-    }
+    it(`CFG-I4: ${argv.join(' ')} -> a warning`, async () => {
+      const { notices } = await load({ argv });
+      const warnings = notices.filter(({ message }) => message.startsWith(`--${name} has no`));
+      assert.deepEqual(warnings, [
+        {
+          level: 'warn',
+          message: `--${name} has no effect: ${ignored}`,
+          fields: { 'flag-name': name },
+        },
+      ]);
+    });
   }
 
   it('a flag explicitly set to its default -> no warning', async () => {

@@ -212,7 +212,6 @@ describe('config-file: precedence', () => {
   it('values in a file are validated like flags', async () => {
     await assert.rejects(loadYaml('heartbeat-interval: 300\n'), { code: 'CONFIG_INVALID' });
     await assert.rejects(loadYaml('auth-token: jwt\n'), { code: 'CONFIG_INVALID' });
-    await assert.rejects(loadYaml('discovery-proxy: a\n'), { code: 'CONFIG_REFUSED' });
   });
 });
 
