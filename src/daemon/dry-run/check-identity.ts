@@ -21,7 +21,12 @@ export async function checkNewMember(
   ports: BootstrapPorts,
   report: Report,
 ): Promise<readonly ClusterMember[]> {
-  if (config.discovery !== undefined || config.selfHealing.autoRejoin) {
+  const { discovery } = config;
+  if (discovery?.api === 'v2' && discovery.needsProxy && config.initialClusterState === 'new') {
+    report.error('new member: it needs discovery, and --discovery-proxy is not implemented');
+    return [];
+  }
+  if (discovery !== undefined || config.selfHealing.autoRejoin) {
     await initialClusterOf(config, ports.names);
     report.skip('new member: the outcome of discovery or auto-rejoin, which change the cluster');
     return [];

@@ -209,6 +209,10 @@ describe('dry run', { skip: liveSkipReason('etcd') }, () => {
     [`--listen-metrics-urls=unix:///${'x'.repeat(120)}`, /listen URLs: .*path is limited to/],
     ['--listen-metrics-urls=http://192.0.2.1:0', /listen URLs: .* no such address/],
     ['--data-dir=/no/data --initial-cluster-state=existing', /new member: cannot fetch cluster/],
+    [
+      '--data-dir=/no/data --discovery=http://127.0.0.1:1/x --discovery-proxy=http://127.0.0.1:1',
+      /new member: .*--discovery-proxy is not implemented/,
+    ],
     ['--log-outputs=/', /permissions: \/ is a directory/],
     ['--listen-metrics-urls=unix:///no/directory/socket', /listen URLs: .*\/no\/directory/],
     ['--wal-dir=/no/wal', /data: .* there is no WAL/],

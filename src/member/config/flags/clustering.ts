@@ -82,7 +82,7 @@ export const CLUSTERING_FLAGS = {
   'discovery-proxy': flag(
     text,
     '',
-    'HTTP proxy for requests to the v2 discovery service. Not implemented: a start that needs that service fails, and any other ignores this flag.',
+    'HTTP proxy for requests to the v2 discovery service. Not implemented: a start that needs that service fails, and any other start ignores this flag.',
   ),
   'discovery-fallback': flag(
     choice(['exit', 'proxy']),
