@@ -1,7 +1,7 @@
 /**
  * Lets each member decide how long clients wait for a leader. It does so in election timeouts, whose
  * length it does not reveal, so the proxy keeps one empty Watch stream there that requires a leader.
- * The streams with watchers cannot do that: a member redirects them, or might not accept them again.
+ * A stream with watchers is no substitute: it is redirected sooner, or has a token and must stay open.
  */
 import { WatchService } from '../../pb/index.ts';
 import type { Upstream, UpstreamCall } from './upstream.ts';

@@ -21,6 +21,8 @@ const RETRY_MS = 250;
 const PROGRESS_MS = 100;
 /** How long clients wait for a leader, unless their member waits longer (`LeaderStreams`). */
 const LEADERLESS_MS = 4000;
+/** No member waits longer: five times the longest election timeout. */
+const LEADERLESS_MS_MAX = 250_000;
 /** How long watchers wait for a sick member rather than be cancelled by a healthy one. */
 export const HOLD_MS_MAX = 30_000;
 /** How long they wait if the others deny them. Their clients must then log in again. */
@@ -286,7 +288,7 @@ export class WatchStream implements ServedStream {
   }
 
   #stay(multiplexer: WatchMultiplexer, obstacle: Obstacle | undefined): void {
-    const { clock } = this.#ports;
+    const { clock, leaderStreams } = this.#ports;
     const nowMs = clock.monotonicMs();
     const isParked = this.#placement.state === 'parked';
     // The member may be frozen, and would then never report the loss of the leader.
@@ -297,8 +299,9 @@ export class WatchStream implements ServedStream {
     else this.#retryAfter(LEADERLESS_MS, () => this.#forgetSickness());
     const isCutOff = obstacle === 'denied' && nowMs - this.#leaderlessMs < LEADERLESS_MS / 2;
     if (obstacle !== 'no-leader' && !isCutOff) return;
-    if (runningMsSince(clock, (this.#leaderAwaitedSinceMs ??= nowMs)) < LEADERLESS_MS) return;
-    if (this.#ports.leaderStreams.isServedAt(this.endpoint)) return;
+    // Behind a load balancer, the stream of `leaderStreams` may stay open at another, frozen member.
+    const limitMs = leaderStreams.isServedAt(this.endpoint) ? LEADERLESS_MS_MAX : LEADERLESS_MS;
+    if (runningMsSince(clock, (this.#leaderAwaitedSinceMs ??= nowMs)) < limitMs) return;
     for (const { owner } of this.watchers) owner.onLeaderLost(failureOf('SERVER_NO_LEADER'));
   }
 

@@ -1,6 +1,6 @@
 /**
  * Probes all endpoints, and advises the calls at a sick member to leave once a better one has
- * responded. It fails no call, so a wrong verdict costs only a repeated read or a moved stream.
+ * responded. It fails no call, so wrong advice costs only a repeated read or a moved stream.
  */
 import type { Clock } from '../../base/ports/clock.ts';
 import type { Logger } from '../../base/ports/logger.ts';

@@ -43,6 +43,16 @@ describe('PROXY-I15: clients that require a leader', () => {
     });
   }
 
+  it('fail when their own stream is ended, or after 250 s, if a balancer hides a frozen member', async () => {
+    const [cluster] = await startCluster();
+    cluster.readFailure = NO_LEADER;
+    cluster.calls[0]?.events.onEnd(NO_LEADER);
+    await passLeaderless(cluster, 1);
+    assert.deepEqual([...cluster.told], ['a no leader']);
+    await passLeaderless(cluster, 251);
+    assert.deepEqual([...cluster.told], ['a no leader', 't no leader']);
+  });
+
   it('wait for their member if it redirects a stream that has just been opened', async () => {
     const cluster = new PlayedCluster();
     redirect(cluster);
