@@ -5,7 +5,7 @@ import { shellQuote } from '../../cli/shell-quote.ts';
 import { ServerError } from '../../member/cluster/server-error.ts';
 import type { Config } from '../../member/config/config.ts';
 import { ConfigError } from '../../member/config/errors.ts';
-import { previousRole } from '../../proxy/v2/role.ts';
+import { previousRole, proxyDirectory } from '../../proxy/v2/role.ts';
 import { DiscoveryError } from '../../server/discovery/errors.ts';
 import { NodeFileSystem } from '../../server/platform/files/node-file-system.ts';
 import type { NamedLogger } from '../../server/platform/logging/logger.ts';
@@ -50,6 +50,10 @@ export function checkDataDir(dataDir: string, files: NodeFileSystem): void {
     'if this file is a snapshot, restore it and start on the new directory: ' +
       `etcdutl-ts snapshot restore ${shellQuote(dataDir)} --data-dir NEW_DIRECTORY`,
   );
+}
+
+export function hasRunAsProxy(dataDir: string, files: NodeFileSystem): boolean {
+  return files.stat(proxyDirectory(dataDir)) !== undefined;
 }
 
 function isFull(error: unknown): boolean {

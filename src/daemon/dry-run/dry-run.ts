@@ -4,7 +4,7 @@ import type { MemberVersions } from '../../member/cluster/versions.ts';
 import type { Config } from '../../member/config/config.ts';
 import { loadConfig, type RunInvocation } from '../../member/config/load-config.ts';
 import { HttpRemoteCluster } from '../../server/peer/rpc/http-remote-cluster.ts';
-import { checkDataDir } from '../command/member-or-proxy.ts';
+import { checkDataDir, hasRunAsProxy } from '../command/member-or-proxy.ts';
 import type { Prepared } from '../start/prepare.ts';
 import { checkAddresses } from './check-addresses.ts';
 import {
@@ -35,6 +35,7 @@ Exits with 1 if there is an error, and else with 0.
 const SIDECAR =
   "tools: Gardener's etcd-backup-restore (etcd-druid) is unsupported. member/snap/db is missing after " +
   'a crash, and that sidecar then deletes the data directory. Remove any tool that checks this file before a start';
+const PROXIED = 'proxy: the members behind it';
 const ROLLBACK =
   "rollback: that you have saved a snapshot, and kept the previous release's programs";
 const SURROUNDINGS =
@@ -89,6 +90,11 @@ async function checkCluster(
     return members.length > 1 ? checkPeers(members, { config, data: found, remote }, report) : [];
   }
   if (found === 'empty') {
+    // A node that has fallen back to the v2 proxy stays one, even without `--proxy`.
+    if (hasRunAsProxy(config.dataDir, new ReadOnlyFiles())) {
+      report.skip(PROXIED);
+      return [];
+    }
     const others = await report.check('new member', () =>
       checkNewMember(config, bootstrapPorts, report),
     );
@@ -103,7 +109,7 @@ async function checkCluster(
 function listOutOfReach(config: Config, report: Report): void {
   report.skip(SURROUNDINGS);
   if (config.v2Proxy.mode !== 'off') {
-    report.skip('proxy: the members behind it');
+    report.skip(PROXIED);
     return;
   }
   report.skip('network: whether peers and clients reach the advertised URLs, and are admitted');

@@ -226,6 +226,29 @@ describe('dry run', { skip: liveSkipReason('etcd') }, () => {
     });
   }
 
+  it('a node that has become a v2 proxy needs no discovery -> exits with 0', async () => {
+    const dataDir = join(etcd.folder, 'fallen-back');
+    mkdirSync(join(dataDir, 'proxy'), { recursive: true });
+    const unused = 'http://127.0.0.1:1';
+    const flags = [`--discovery=${unused}/x`, `--discovery-proxy=${unused}`];
+    const [command, ...args] = ownCommand('etcd-ts');
+    const client = `http://127.0.0.1:${await freePort()}`;
+    const urls = [
+      `--listen-client-urls=${client}`,
+      `--advertise-client-urls=${client}`,
+      `--listen-peer-urls=http://127.0.0.1:${await freePort()}`,
+    ];
+    const { code, stdout } = await run(command, [
+      ...args,
+      'dry-run',
+      `--data-dir=${dataDir}`,
+      ...urls,
+      ...flags,
+    ]);
+    assert.equal(code, 0, stdout);
+    assert.match(stdout, /^not checked: proxy: the members behind it/m);
+  });
+
   it('only expired CAs -> exits with 1; one valid CA among them -> with 0', async () => {
     const ca = await Authority.make('ca');
     const { certificate, key } = await ca.signServer();
