@@ -135,6 +135,9 @@ describe('hostile HTTP/2 clients', () => {
   });
 
   describe('frame floods -> the connection closes with ENHANCE_YOUR_CALM', () => {
+    // A rapid reset leaves up to 100 MiB of garbage, which must not count against later cases.
+    beforeEach(restart);
+
     const NONE = new Uint8Array(0);
     const { NONE: NO_FLAGS } = FrameFlag;
     const { HEADERS, CONTINUATION, PRIORITY } = FrameType;
