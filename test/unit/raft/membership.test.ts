@@ -74,6 +74,28 @@ describe('membership', () => {
     assert.deepEqual([fourth.raft.lastIndex, leader.raft.commitIndex], [6, 5]);
   });
 
+  it('a learner that has not applied its promotion -> grants its vote', () => {
+    const confState = ConfState.create({ voters: [2n, 3n], learners: [1n] });
+    const learner = new Member({ id: 1n, disk: Disk.of({ confState }) });
+    learner.receive({ type: MessageType.MsgVote, from: 2n, term: 5, index: 9, logTerm: 4 });
+    learner.settle();
+    assert.deepEqual(
+      learner.outbox.map(({ type, reject }) => [type, reject]),
+      [[MessageType.MsgVoteResp, false]],
+    );
+  });
+
+  it('the target of a leadership transfer is demoted -> the transfer is aborted', () => {
+    const { network, leader } = cluster();
+    network.isolated.add(3n);
+    leader.raft.proposeConfChange(change(ConfChangeAddLearnerNode, 3n));
+    leader.receive({ type: MessageType.MsgTransferLeader, from: 3n });
+    assert.equal(leader.raft.propose([payload('a')]).kind, 'dropped');
+    network.settle();
+    assert.deepEqual(leader.raft.confState.learners, [3n]);
+    assert.equal(leader.raft.propose([payload('a')]).kind, 'appended');
+  });
+
   it('a voter is removed -> entries on a majority of the remaining voters are committed', () => {
     const network = new Network(2);
     const leader = network.elect(1n);

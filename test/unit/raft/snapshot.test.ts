@@ -178,6 +178,19 @@ describe('snapshot: the follower', () => {
     assert.equal(raft.hasReady(), false);
   });
 
+  for (const state of [
+    { voters: [2n, 3n], learners: [1n] },
+    { voters: [2n, 3n], votersOutgoing: [1n, 2n], learnersNext: [1n] },
+    { voters: [1n, 4n], votersOutgoing: [1n, 2n], autoLeave: true },
+  ]) {
+    it(`a snapshot with ${Object.keys(state).join(', ')} -> that configuration`, () => {
+      const [member, confState] = [follower(), ConfState.create(state)];
+      const snapshot = Snapshot.create({ metadata: { index: 7, term: 3, confState } });
+      member.receive({ type: MsgSnap, term: 3, snapshot });
+      assert.deepEqual([member.raft.commitIndex, member.raft.confState], [7, confState]);
+    });
+  }
+
   it('RAFT-I11: until it is installed -> the member applies nothing and does not campaign, but still responds', () => {
     const member = follower();
     member.receive({ type: MsgSnap, term: 3, snapshot: snapshotOf(7, 3) });

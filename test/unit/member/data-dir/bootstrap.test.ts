@@ -109,6 +109,19 @@ describe('force-new-cluster', () => {
     assert.equal(await written(sim, 'a', '4'), 5);
   });
 
+  it('STORAGE-I8: the stored commit index is below the applied one -> no applied entry is dropped', async () => {
+    const sim = new SimMember(1);
+    await sim.start();
+    assert.equal(await written(sim, 'a', '1'), 2);
+    await addedVoter(sim);
+    await sim.stop();
+    const opened = await sim.open();
+    const lagging = { ...opened, hardState: { ...opened.hardState, commit: 1 } };
+    await sim.settled((await sim.run(lagging, forced)).published);
+    assert.equal(sim.member.cluster.members.length, 1);
+    assert.equal(await written(sim, 'a', '2'), 3);
+  });
+
   it('STORAGE-I8: already a single member -> no entry is dropped, even if the stored commit index lags', async () => {
     const sim = new SimMember(1);
     sim.holdsCommits = true;

@@ -81,7 +81,11 @@ describe('member: an entry that deletes many keys', () => {
     let seen: number | undefined;
     raft.whenApplied({ run: () => void (seen = store.keyCount), fail: assert.ifError });
     member.propose('deleteRange', DeleteRangeRequest.create(SPAN), () => undefined);
-    await pair.until(() => raft.committedIndex === raft.appliedIndex + 2);
+    await pair.until(() => {
+      // A slice takes no simulated time, but the second delete needs some to be committed.
+      pair.time.time.nowMs++;
+      return raft.committedIndex === raft.appliedIndex + 2;
+    });
     await pair.until(() => store.keyCount === 0);
     assert.equal(seen, KEYS.length);
   });
