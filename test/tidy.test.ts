@@ -164,7 +164,6 @@ const V2_STORE_USERS = [
   'data-dir/pending-v2-import',
   'data-dir/take-over',
   'data-dir/v2-backup-guard',
-  'data-dir/v2-store',
   'runtime/member',
   'runtime/state/v2-protection',
 ].map((name) => `src/member/${name}.ts`);

@@ -57,7 +57,7 @@ export interface FlagOptions {
   readonly enableGrpcGateway?: boolean | undefined;
   /** `--initial-advertise-peer-urls`: URLs at which the other members reach this member. Must match its entry in --initial-cluster. */
   readonly initialAdvertisePeerUrls?: string | readonly string[] | undefined;
-  /** `--advertise-client-urls`: URLs at which clients reach this member, as published in the member list. Required with --listen-client-urls. */
+  /** `--advertise-client-urls`: URLs at which clients reach this member, as published in the member list. Required with --listen-client-urls. With "none", a learner publishes no URL, and a voter its listen URLs. */
   readonly advertiseClientUrls?: string | readonly string[] | undefined;
   /** `--initial-cluster`: All members at bootstrap, as name=peer-URL pairs. Used only while the member has no data. If only --name is set, the member forms a cluster by itself. */
   readonly initialCluster?: string | undefined;

@@ -3,6 +3,7 @@
 /** The names that `.ci/prerequisites` checks for and reports. */
 export type Prerequisite =
   | 'etcd'
+  | 'old-etcds'
   | 'etcdctl-v2'
   | 'root'
   | 'loop'

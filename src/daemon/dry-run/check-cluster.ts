@@ -2,6 +2,7 @@
 import { readFile } from 'node:fs/promises';
 import { messageOf } from '../../base/error-text.ts';
 import { readRootPassword } from '../../member/authn/root-password.ts';
+import { applyDifference } from '../../member/cluster/apply-differences.ts';
 import { CLUSTER_VERSION_MIN } from '../../member/cluster/check-version.ts';
 import { type ClusterMember, nameOf } from '../../member/cluster/member.ts';
 import { CLUSTER_VERSION } from '../../member/cluster/release.ts';
@@ -14,8 +15,10 @@ import {
   rollbackAdvice,
 } from '../../member/cluster/versions.ts';
 import type { Config } from '../../member/config/config.ts';
+import { votersPeers } from '../../member/data-dir/take-over-peers.ts';
+import { etcdQueries } from '../../server/peer/rpc/http-etcd-queries.ts';
 import type { HttpRemoteCluster } from '../../server/peer/rpc/http-remote-cluster.ts';
-import { warnOfOldReleases } from '../start/preconditions.ts';
+import { takeOverCheck } from '../start/preconditions.ts';
 import type { EtcdData } from './check-data.ts';
 import type { Report } from './report.ts';
 
@@ -72,14 +75,26 @@ export async function checkPeers(
     report.warn(
       `quorum: while this member is stopped, only ${staying.length} of ${voters.length} voters are healthy, and the cluster does not serve`,
     );
-  // Only etcd's database shows that auth is off.
-  if (data?.isAuthEnabled !== false || config.rootPasswordFile !== '')
-    await warnOfOldReleases(
-      responding.map(({ member }) => member),
-      PEER_TIMEOUT_MS,
-      { remote, logger: report.logger },
-    );
+  const reached = responding.map(({ member }) => member);
+  if (data === undefined) await warnOfOldReleases(reached, remote, report);
+  else {
+    const others = votersPeers(data.local, data.membership);
+    const check = takeOverCheck(config, remote);
+    await report.check('releases', () => check(data, others));
+  }
   return states.flatMap(({ versions }) => versions ?? []);
+}
+
+/** Only etcd's database shows whether auth is enabled. */
+async function warnOfOldReleases(
+  members: readonly ClusterMember[],
+  remote: HttpRemoteCluster,
+  report: Report,
+): Promise<void> {
+  const peers = await etcdQueries(remote).releases(members);
+  const found = applyDifference({ isAuthEnabled: true, alarms: [] }, peers);
+  if (found !== undefined)
+    report.warn(`releases: ${found.cause}, and a new voter would not start; ${found.remedy}`);
 }
 
 interface PeerState {

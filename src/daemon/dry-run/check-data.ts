@@ -1,30 +1,28 @@
 import { existsSync, statfsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { MemberId } from '../../base/ids.ts';
-import { utf8Bytes } from '../../base/utf8.ts';
+import type { ClusterFacts } from '../../member/cluster/apply-differences.ts';
 import type { Membership } from '../../member/cluster/stored-membership.ts';
 import type { Config } from '../../member/config/config.ts';
 import { EtcdDbFiles } from '../../member/data-dir/etcd-db-files.ts';
 import { missingWal, newestSnapshot } from '../../member/data-dir/open-storage.ts';
 import { checkTakeOver } from '../../member/data-dir/take-over.ts';
+import { clusterFactsIn } from '../../member/data-dir/take-over-peers.ts';
 import { checkNotUnfinished } from '../../member/data-dir/unfinished-directory.ts';
-import { AlarmMember } from '../../pb/index.ts';
 import { linuxFileLocks } from '../../server/platform/files/linux-file-locks.ts';
 import { walExists } from '../../wal/index.ts';
 import { warnOfAlarms } from '../start/preconditions.ts';
 import { walDirectory as walDirectoryOf } from '../start/storage.ts';
 import { checkDiskSpace, checkMemory, checkQuota } from './check-resources.ts';
-import { measureDatabase, readBucket } from './database-size.ts';
+import { measureDatabase, readDatabase } from './database-size.ts';
 import { ReadOnlyFiles, readConsistently } from './live-files.ts';
 import type { Report } from './report.ts';
 
-const ALARMS_SHOWN_MAX = 100;
 const ENABLED_UNIT = '/etc/systemd/system/multi-user.target.wants/etcd-ts.service';
 
-export interface EtcdData {
+export interface EtcdData extends ClusterFacts {
   readonly local: MemberId;
   readonly membership: Membership;
-  readonly isAuthEnabled: boolean;
 }
 
 /** Checks the data directory. `empty` if it has no WAL; undefined if it has no etcd database to import. */
@@ -77,17 +75,11 @@ export async function checkData(
   checkDiskSpace(size, bavail * bsize, report);
   checkMemory(size, config.memory, report);
   checkQuota(size, config.quotaBackendBytes, report);
-  const alarms = await readBucket(path, 'alarm', (bucket) =>
-    bucket
-      .rows()
-      .next(ALARMS_SHOWN_MAX)
-      .map(({ key }) => AlarmMember.decode(key)),
-  );
-  warnOfAlarms(alarms ?? [], report.logger);
+  const facts = await readDatabase(path, clusterFactsIn);
+  warnOfAlarms(facts.alarms, report.logger);
   if (isEtcdRunning && existsSync(ENABLED_UNIT))
     report.warn(
       "service: etcd-ts.service is enabled, and can take over the data at etcd's next stop; disable it until this member's turn",
     );
-  const authEnabled = await readBucket(path, 'auth', (auth) => auth.get(utf8Bytes('authEnabled')));
-  return { local, membership, isAuthEnabled: authEnabled?.[0] === 1 };
+  return { local, membership, ...facts };
 }

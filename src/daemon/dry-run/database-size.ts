@@ -1,7 +1,7 @@
 /** Measures etcd's database in constant memory, since etcd may share a memory limit with this process. */
 import { compareBytes, keySuccessor } from '../../base/bytes.ts';
 import { utf8Bytes } from '../../base/utf8.ts';
-import { type BboltBucket, type BboltRow, chooseMeta } from '../../bbolt/index.ts';
+import { type BboltBucket, type BboltFile, type BboltRow, chooseMeta } from '../../bbolt/index.ts';
 import { openSnapshot } from '../../member/state-transfer/snapshot-file.ts';
 import { MetaKey, readRevisionKey } from '../../mvcc/index.ts';
 import { KeyValue } from '../../pb/index.ts';
@@ -50,17 +50,24 @@ export async function measureDatabase(path: string): Promise<DatabaseSize> {
   return { ...size, distinct: distinct.estimate() };
 }
 
-/** Reads from the newest version of the file. Undefined if it has no such bucket. */
-export function readBucket<T>(
+/** Undefined if the file has no such bucket. */
+function readBucket<T>(
   path: string,
   name: string,
   read: (bucket: BboltBucket) => T,
 ): Promise<T | undefined> {
+  return readDatabase(path, (file) => {
+    const bucket = file.bucket(utf8Bytes(name));
+    return bucket && read(bucket);
+  });
+}
+
+/** Reads from the newest version of the file. */
+export function readDatabase<T>(path: string, read: (file: BboltFile) => T): Promise<T> {
   return readUntilStable(() => {
     const database = openSnapshot(new NodeFileSystem(), path);
     try {
-      const bucket = database.file.bucket(utf8Bytes(name));
-      const value = bucket && read(bucket);
+      const value = read(database.file);
       const { source, meta } = database.file;
       return { value, hasRaced: chooseMeta(source).txid !== meta.txid };
     } finally {

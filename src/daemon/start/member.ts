@@ -13,6 +13,7 @@ import { peerVersionFetcher } from '../../member/runtime/tasks/version-monitor.t
 import { exportJobs } from '../../server/disk-backend/jobs/export-job.ts';
 import { snapshotJobs } from '../../server/disk-backend/jobs/snapshot-job.ts';
 import type { HttpPeerTransport } from '../../server/peer/http-peer-transport.ts';
+import { etcdQueries } from '../../server/peer/rpc/http-etcd-queries.ts';
 import { checkSpaceAsync, freeBytesAsync } from '../../server/platform/files/disk-space.ts';
 import { growingFiles } from '../../server/platform/files/growing-file.ts';
 import { NodeFileSystem } from '../../server/platform/files/node-file-system.ts';
@@ -68,6 +69,7 @@ export async function startMember(stored: Stored): Promise<Joined> {
     others: stored.others,
     atLeader,
     remoteHashes,
+    etcdQueries: etcdQueries(remoteCluster),
     callPeer: (peer, rpc, text) => {
       const byHttp = (): Promise<string> => pollingRpc.callText(peer, rpc, text);
       return rpc === 'health' || rpc === 'summary' ? request(peer.id, rpc, text, byHttp) : byHttp();

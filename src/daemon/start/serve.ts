@@ -1,11 +1,13 @@
 /** Phase 6: serves peers and metrics at once, and clients when the member is ready for them. */
+
+import { AlarmType } from '../../pb/index.ts';
 import type { PortHandlers } from '../../server/net/member-listeners.ts';
 import { awaitPeers } from './await-peers.ts';
 import { ClientServices } from './client-services.ts';
 import { type Features, openFeatures } from './features.ts';
 import type { Joined } from './member.ts';
 import { portHandlers } from './port-handlers.ts';
-import { warnOfCluster } from './preconditions.ts';
+import { warnOfAlarms } from './preconditions.ts';
 
 /** How long calls in flight may continue when the member stops. */
 const SHUTDOWN_GRACE_MS = 2000;
@@ -64,7 +66,7 @@ async function prepareForClients(
     const starting = feature.start?.();
     if (starting !== undefined) await wait(starting);
   }
-  warnOfCluster(config, member, { remote: joined.peerClients.remoteCluster, logger });
+  warnOfAlarms(member.alarms.list(AlarmType.NONE), logger);
   if (config.rootPasswordFile !== '') await wait(services.enableAuth());
   if (awaitsAuth) features.serveConsole();
 }

@@ -23,12 +23,14 @@ import {
   stageState,
 } from '../../server/disk-backend/state-dir.ts';
 import type { DiskMeters } from '../../server/metrics-page/disk-series.ts';
+import { HttpRemoteCluster } from '../../server/peer/rpc/http-remote-cluster.ts';
 import { linuxFileLocks } from '../../server/platform/files/linux-file-locks.ts';
 import { NodeFileSystem } from '../../server/platform/files/node-file-system.ts';
 import { WalLock } from '../../server/platform/files/wal-lock.ts';
 import { realClock, realScheduler } from '../../server/platform/real-ports.ts';
 import type { LogWriter } from '../../wal/index.ts';
 import type { Planned } from './plan.ts';
+import { takeOverCheck } from './preconditions.ts';
 
 export interface Stored extends Planned {
   readonly storage: OpenedStorage;
@@ -87,7 +89,7 @@ export function walDirectory({ dataDir, walDir }: Config): string {
 }
 
 function openFiles(
-  { config, logger: serverLogger, bootstrapPlan }: Planned,
+  { config, logger: serverLogger, bootstrapPlan, dialTls }: Planned,
   { disk, corruptionListeners }: Pick<Stored, 'disk' | 'corruptionListeners'>,
 ): Promise<OpenedStorage> {
   const logger = serverLogger.named('storage');
@@ -108,6 +110,7 @@ function openFiles(
       dataDir: resolve(config.dataDir),
       walDir: config.walDir === '' ? undefined : walDirectory(config),
       identity: () => bootstrapPlan(),
+      checkNewVoter: takeOverCheck(config, new HttpRemoteCluster(dialTls)),
     },
     {
       files,

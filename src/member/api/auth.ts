@@ -86,7 +86,7 @@ export function authService(member: MemberView, ports: AuthServicePorts): Servic
     responses: MessageCodec<AuthResponseOf[K]>,
   ): ServiceEntry => service.proposing({ kind, method, requests, responses });
   return [
-    proposing('authEnable', 'AuthEnable', AuthEnableRequest, AuthEnableResponse),
+    service.enable(),
     proposing('authDisable', 'AuthDisable', AuthDisableRequest, AuthDisableResponse),
     proposing('authStatus', 'AuthStatus', AuthStatusRequest, AuthStatusResponse),
     proposing('authUserGet', 'UserGet', AuthUserGetRequest, AuthUserGetResponse),
@@ -146,6 +146,18 @@ class AuthService {
             call,
           },
         ),
+      ),
+    );
+  }
+
+  enable(): ServiceEntry {
+    return unary(pathOf('AuthEnable'), AuthEnableRequest, (call, request) =>
+      this.#ports.callers.identify(call, (identity) =>
+        this.#member.etcdPeers.checkAuthEnable((reason) => {
+          if (reason !== undefined) return call.fail(new RpcError('FailedPrecondition', reason));
+          const done = this.#responder<'authEnable'>(call, AuthEnableResponse);
+          this.#member.propose('authEnable', request, done, { identity, call });
+        }),
       ),
     );
   }

@@ -62,6 +62,11 @@ export async function enableAuth(path: string, ports: RootPasswordPorts): Promis
     logger.warn('the password in --root-password-file begins or ends with a space, which is kept');
   const attempt = async (): Promise<void> => {
     if (isEnabled()) return;
+    await new Promise<void>((resolve, reject) =>
+      member.etcdPeers.checkAuthEnable((reason) =>
+        reason === undefined ? resolve() : reject(new ServerError('SERVER_START_REFUSED', reason)),
+      ),
+    );
     await setUpRoot(password, ports);
     await propose(member, 'authEnable', AuthEnableRequest.create({}));
     logger.info('enabled authentication with the password of --root-password-file');

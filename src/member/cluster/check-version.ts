@@ -1,3 +1,4 @@
+import type { Cluster } from './cluster.ts';
 import { CLUSTER_VERSION } from './release.ts';
 import { ServerError } from './server-error.ts';
 import { isDecided, isLower } from './versions.ts';
@@ -16,6 +17,14 @@ export function checkServerVersion(clusterVersion: string | undefined, isAlone =
     const versions = `cluster version ${clusterVersion} is lower than ${versionMin(isAlone)}`;
     throw startError(`${versions}: upgrade the older members first`);
   }
+}
+
+/**
+ * Like {@link checkServerVersion}, for a member's own state. One that has not joined yet replays the
+ * past versions of its cluster, so a low one is checked only once it has caught up.
+ */
+export function checkOwnVersion({ version, isAlone, hasJoined }: Cluster): void {
+  if (hasJoined || !isTooOld(version, isAlone)) checkServerVersion(version, isAlone);
 }
 
 /** Whether the cluster version is decided and too low for this server. */

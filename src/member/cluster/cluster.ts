@@ -1,6 +1,6 @@
 /**
  * The replicated cluster state: members, removed IDs, cluster version and downgrade target. Only
- * applied entries change it, and every change is also written to the backend.
+ * applied entries change it, corrections aside, and every change is also written to the backend.
  */
 import type { ClusterId, MemberId } from '../../base/ids.ts';
 import type { Backend } from '../../base/ports/backend.ts';
@@ -8,7 +8,7 @@ import { Bucket } from '../../base/ports/backend.ts';
 import type { BucketWriter } from '../../base/ports/bucket-writer.ts';
 import { utf8Bytes } from '../../base/utf8.ts';
 import { downgradeJson } from './downgrade.ts';
-import { type ClusterMember, hexId, memberJson, plain } from './member.ts';
+import { type ClusterMember, hasPublished, hexId, memberJson, plain } from './member.ts';
 import { MembershipError } from './membership-error.ts';
 import {
   CLUSTER_VERSION_KEY,
@@ -92,6 +92,12 @@ export class Cluster {
     return this.#members.get(this.localId)?.isLearner ?? false;
   }
 
+  /** Whether this member has published itself, so that the cluster has been as this state shows it. */
+  get hasJoined(): boolean {
+    const own = this.#members.get(this.localId);
+    return own !== undefined && hasPublished(own);
+  }
+
   member(id: MemberId): ClusterMember | undefined {
     return this.#members.get(id);
   }
@@ -163,6 +169,22 @@ export class Cluster {
     const member = this.#members.get(id);
     if (member === undefined) return;
     this.#save({ ...member, ...attributes });
+  }
+
+  /**
+   * Corrects rows that were copied from a database of etcd 3.5, where `id` can be both in the
+   * cluster and removed. A peer that is rejected as removed exits.
+   */
+  reinstate(id: MemberId): void {
+    if (this.#removed.delete(id)) this.#writer.remove(Bucket.membersRemoved, utf8Bytes(hexId(id)));
+  }
+
+  /** Corrects the row of `member`, likewise. Returns whether it was missing or different. */
+  correct(member: ClusterMember): boolean {
+    const own = this.#members.get(member.id);
+    if (own !== undefined && memberJson(own) === memberJson(member)) return false;
+    this.#save(plain(member));
+    return true;
   }
 
   setVersion(version: string): void {

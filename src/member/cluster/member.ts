@@ -15,9 +15,12 @@ export interface ClusterMember {
   readonly clientURLs: readonly string[];
 }
 
-/** Whether the member has run in its cluster: publishing client URLs takes a committed entry. */
-export function hasPublished({ clientURLs }: ClusterMember): boolean {
-  return clientURLs.length > 0;
+/**
+ * Whether the member has run in its cluster: publishing takes a committed entry. A learner may have
+ * no client URL, and an initial member has a name from the start.
+ */
+export function hasPublished({ clientURLs, isLearner, name }: ClusterMember): boolean {
+  return clientURLs.length > 0 || (isLearner && name !== '');
 }
 
 /** Lowercase hex without padding: the text form of every id. */

@@ -199,18 +199,18 @@ export function minorVersion(valid: readonly string[]): Kind<string> {
   return { ...kind, parse, fromYaml };
 }
 
-/** Comma-separated URLs. As in etcd, an empty string means the default, `fallback`. */
-export function urls(fallback: string): Kind<readonly MemberUrl[]> {
+/** Comma-separated URLs. As in etcd, an empty string means the default, `fallback`. The word `none`, if given, means no URL. */
+export function urls(fallback: string, none = ''): Kind<readonly MemberUrl[]> {
   const parse = (given: string): readonly MemberUrl[] => {
     const list = given === '' ? fallback : given;
-    return list === '' ? [] : parseUrlList(list);
+    return list === none ? [] : parseUrlList(list);
   };
   return {
     label: 'string',
     standsAlone: false,
     parse,
     fromYaml: (value) => parse(yamlString(value)),
-    format: (value) => urlTexts(value).join(','),
+    format: (value) => urlTexts(value).join(',') || none,
     hint: urlsHint,
   };
 }

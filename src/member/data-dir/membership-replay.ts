@@ -28,7 +28,7 @@ import {
   confStateOf,
   withChange,
 } from '../../raft/index.ts';
-import type { EtcdV2Store } from '../../v2/index.ts';
+import type { EtcdV2Store, StoreDocument } from '../../v2/index.ts';
 import { applyConfChange, type ConfChangeTarget, memberChangeOf } from '../apply/conf-changes.ts';
 import { changeCluster } from '../apply/dispatch.ts';
 import { decodeRequest, fromV2, isMembershipV2, loggedRequest } from '../apply/entry-data.ts';
@@ -36,7 +36,7 @@ import { decodeEntryWith } from '../apply/entry-errors.ts';
 import { Cluster, type ClusterOptions } from '../cluster/cluster.ts';
 import { ServerError } from '../cluster/server-error.ts';
 import type { Membership } from '../cluster/stored-membership.ts';
-import { documentOf, readV2Store } from './v2-store.ts';
+import { documentOf, readV2Store } from '../cluster/v2-store.ts';
 
 /** The v2 methods that write. The others are quorum reads, which also go through the raft log. */
 const V2_WRITES: ReadonlySet<string> = new Set(['PUT', 'POST', 'DELETE']);
@@ -89,7 +89,7 @@ export class MembershipReplay {
     }
     const { membership, hasUserContent } = readV2Store(start.data ?? new Uint8Array(0));
     this.hasV2Content = hasUserContent;
-    tree?.read(documentOf(start.data));
+    tree?.read(documentOf(start.data) as StoreDocument);
     if (hasUserContent && !dropsV2Content && tree === undefined)
       throw startupError(`custom content in v2store for stage ${V2_STAGE}`);
     this.cluster.assume(membership);

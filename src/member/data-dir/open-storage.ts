@@ -61,6 +61,7 @@ export interface StorageOptions {
   readonly dropsV2Content?: boolean;
   /** Whether to keep that data, for import into the replicated v2 store. */
   readonly enableV2?: boolean;
+  readonly checkNewVoter?: TakeOverOptions['checkNewVoter'];
   /** Provides the IDs of a new member. Not called if a WAL exists. A rejection fails the start. */
   identity(): Promise<StorageIdentity>;
 }

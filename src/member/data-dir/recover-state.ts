@@ -34,11 +34,11 @@ export async function recoverState(
   snapshot: Snapshot | undefined,
   { received, stage, logger, yieldTurn }: RecoverStatePorts,
 ): Promise<OpenState> {
-  const metadata = snapshot?.metadata;
-  const isBehind = metadata !== undefined && metadata.index > current.meta.consistentIndex;
-  if (!isBehind || !(await received.isOnDisk(metadata.index))) return current;
-  logger.info('installing a received snapshot', { 'snapshot-index': metadata.index });
-  const staged = await stageSnapshot(metadata, { received, stage, yieldTurn });
+  if (snapshot === undefined) return current;
+  const { index } = snapshot.metadata;
+  if (index <= current.meta.consistentIndex || !(await received.isOnDisk(index))) return current;
+  logger.info('installing a received snapshot', { 'snapshot-index': index });
+  const staged = await stageSnapshot(snapshot, { received, stage, yieldTurn });
   return replaceBackend(current, staged, yieldTurn);
 }
 

@@ -14,8 +14,9 @@ import { loadMeta, WriteBuffer } from '../../mvcc/index.ts';
 import type { Entry, Snapshot } from '../../pb/index.ts';
 import { EtcdV2Store } from '../../v2/index.ts';
 import { readWal } from '../../wal/index.ts';
+import type { ClusterFacts } from '../cluster/apply-differences.ts';
 import { checkServerVersion, checkStorageVersion, isTooOld } from '../cluster/check-version.ts';
-import { hexId } from '../cluster/member.ts';
+import { type ClusterMember, hexId } from '../cluster/member.ts';
 import { ServerError } from '../cluster/server-error.ts';
 import { CLUSTER_VERSION_KEY, type Membership, rowText } from '../cluster/stored-membership.ts';
 import { type ImportProgress, importSnapshot } from '../state-transfer/import-snapshot.ts';
@@ -35,6 +36,7 @@ import { savePendingV2Rows } from './pending-v2-import.ts';
 import { learnersIn, logPromotions } from './promotions.ts';
 import { type OpenState, replaceBackend } from './recover-state.ts';
 import { SNAPSHOT_FILE_MISSING } from './start-advice.ts';
+import { clusterFactsIn, votersPeers } from './take-over-peers.ts';
 import { checkWalCoversBackend, walIdentity } from './wal-checks.ts';
 
 export interface TakeOverOptions {
@@ -48,7 +50,14 @@ export interface TakeOverOptions {
   readonly dropsV2Content?: boolean;
   /** Whether to keep that data, for import into the replicated v2 store. */
   readonly enableV2?: boolean;
+  /** Rejects if a voter with this state must not run beside `others`. */
+  readonly checkNewVoter?: CheckNewVoter | undefined;
 }
+
+export type CheckNewVoter = (
+  facts: ClusterFacts,
+  others: readonly ClusterMember[],
+) => Promise<void>;
 
 export interface TakeOverPorts {
   readonly files: FileSystem;
@@ -80,6 +89,8 @@ export async function takeOver(
     const { index } = state.facts;
     const replay = replayWalTo(index, state, options, ports);
     if (index === 0) return current;
+    const others = votersPeers(replay.local, replay.latest);
+    if (others.length > 0) await options.checkNewVoter?.(clusterFactsIn(state.file), others);
     logger.info('migrating an etcd data directory in place', {
       database: path,
       'consistent-index': index,

@@ -23,6 +23,7 @@ import type { ReceivedSnapshots } from '../state-transfer/received-snapshots.ts'
 import type { TakeSnapshot } from '../state-transfer/state-snapshot.ts';
 import type { RemoteHashes } from './corruption/peer-hashes.ts';
 import type { Provenance } from './divergence/provenance.ts';
+import type { EtcdQueries } from './etcd-peers/etcd-queries.ts';
 import type { SyncTotals } from './health/disk-health.ts';
 import type { PeerHealthPorts } from './health/peer-health.ts';
 import type { CallPeer } from './peers/call-peer.ts';
@@ -116,6 +117,8 @@ export interface MemberPorts {
   readonly provenance: Provenance;
   /** The member closes it when it stops. */
   readonly responses: ResponseMemory;
+  /** Queries the peers that may run etcd. Without it, none does. */
+  readonly etcdQueries?: EtcdQueries;
   /** Without it, the value cache keeps its lowest limit. */
   readonly hostMemory?: HostMemory;
   /** Checks the restored state before raft starts. The start fails if this rejects. */

@@ -13,6 +13,7 @@ import type { Cluster } from '../cluster/cluster.ts';
 import type { MemberMeters } from '../meters/member-meters.ts';
 import type { StateSnapshot } from '../state-transfer/state-snapshot.ts';
 import type { LogTail } from './catch-up/log-tail.ts';
+import type { PeerHash } from './corruption/peer-hashes.ts';
 import type { DivergenceCheck } from './divergence/divergence-check.ts';
 import type { VerdictKeeper } from './divergence/verdict-keeper.ts';
 import type { HealthConditions } from './health/conditions.ts';
@@ -55,6 +56,10 @@ export interface MemberView {
   readonly leases: Leases;
   readonly divergence: Pick<DivergenceCheck, 'respond' | 'settledSummary' | 'isCompared'>;
   readonly verdict: Pick<VerdictKeeper, 'isDiverged' | 'differing'>;
+  readonly etcdPeers: {
+    checkAuthEnable(done: (reason: string | undefined) => void): void;
+    votersHash(revision: Revision): Promise<PeerHash | undefined>;
+  };
   readonly redirection: Pick<Redirection, 'cause'>;
   readonly health: Health;
   readonly leaderPriority: Pick<LeaderPriority, 'priority' | 'report'>;
@@ -116,4 +121,11 @@ export function completeHeader(
 ): ResponseHeader {
   const revision = header?.revision ?? 0;
   return fullHeader(member, revision === 0 ? undefined : revision);
+}
+
+/** Resolves to whether the member has applied all that was committed before the call. */
+export function catchUp(member: Pick<MemberView, 'linearizable'>): Promise<boolean> {
+  return new Promise((resolve) =>
+    member.linearizable({ run: () => resolve(true), fail: () => resolve(false) }),
+  );
 }

@@ -25,6 +25,7 @@ import { assembleMember, type MemberParts } from './assemble-member.ts';
 import type { DivergenceCheck } from './divergence/divergence-check.ts';
 import type { VerdictKeeper } from './divergence/verdict-keeper.ts';
 import { EtcdComparison } from './etcd-comparison/etcd-comparison.ts';
+import { EtcdPeers } from './etcd-peers/etcd-peers.ts';
 import { isFatal } from './fatal-errors.ts';
 import type { HealthConditions } from './health/conditions.ts';
 import type { Health } from './health/health.ts';
@@ -71,6 +72,7 @@ export class Member implements MemberView {
   readonly divergence: DivergenceCheck;
   readonly verdict: VerdictKeeper;
   readonly etcdComparison: EtcdComparison;
+  readonly etcdPeers: EtcdPeers;
   readonly logTail: MemberView['logTail'];
   readonly peers: MemberPeers;
   readonly removal: Removal;
@@ -198,10 +200,16 @@ export class Member implements MemberView {
     this.v2Protection = new V2Protection(this, () => this.shared.changed());
     this.v2Protection.load();
     // All fields of `MemberView` are set now, so the parts below can use `this` as the services do.
-    const publisher = new Publisher({ requestTimeoutMs: requestTimeoutMs(options) }, this, {
-      scheduler,
-      logger,
-    });
+    const publisher = new Publisher(
+      { ...options, requestTimeoutMs: requestTimeoutMs(options) },
+      this,
+      {
+        scheduler,
+        logger,
+        checkNewVoter: () => this.etcdPeers.checkNewVoter(),
+      },
+    );
+    events.reconfigured.on(() => publisher.reconfigured());
     events.stateReplaced.on(() => publisher.stateReplaced());
     this.#publisher = publisher;
     const { state } = parts;
@@ -220,6 +228,12 @@ export class Member implements MemberView {
       forceSnapshot: () => state.machine.forceSnapshot(),
       onTakenOver: () => void publisher.published.then(() => state.startCopies()),
       checkpointed: () => publisher.published.then(() => state.machine.state.buffer.flush()),
+    });
+    this.etcdPeers = new EtcdPeers({
+      ...ports,
+      member: this,
+      events,
+      confState: () => this.raft.confState,
     });
     this.etcdComparison = this.#newComparison(options, ports);
     const outvoted = this.#whenOutvoted();
@@ -417,11 +431,12 @@ export class Member implements MemberView {
     this.peers.connect(others);
     this.tasks.start();
     this.raft.wake();
-    this.#publisher.publish(options.attributes);
+    this.#publisher.start();
     void this.published.then(() => {
       this.redirection.start();
       this.leadership.start();
       if (options.divergenceCheck) this.etcdComparison.start(periodic);
+      this.etcdPeers.start(periodic);
       // Sampling starts only now, so that the entries replayed at startup do not count as writes.
       periodic.atFixedRate(this.tasks.usage, { runsNow: true });
     });

@@ -1,8 +1,10 @@
-/** Reads the membership from a snapshot's database, and reconciles it with raft's ConfState. */
+/** Reads the membership of a snapshot: from its database, and from its raft message. */
+import type { MemberId } from '../../base/ids.ts';
 import { utf8Bytes } from '../../base/utf8.ts';
 import type { BboltFile, BboltRow } from '../../bbolt/index.ts';
-import type { ConfState } from '../../pb/index.ts';
+import type { ConfState, Snapshot } from '../../pb/index.ts';
 import { type Membership, membershipOf } from '../cluster/stored-membership.ts';
+import { readV2Store } from '../cluster/v2-store.ts';
 
 /** Throws MembershipError for malformed rows. */
 export function membershipIn(file: BboltFile): Membership {
@@ -20,22 +22,27 @@ export function membershipIn(file: BboltFile): Membership {
 }
 
 /**
- * Returns `membership` corrected to match the ConfState, or undefined if they agree. etcd 3.5
- * relies on its v2 store, and some releases leave removed members in the database, or promoted
- * members as learners. With those rows, this member would reject changes that the others apply.
+ * The membership to store with a received snapshot whose database has the rows `stored`. etcd 3.5
+ * relies on the v2 store in the message, and neglects those rows: after a restore or a change, they
+ * can have old URLs, lack members, or list a live member as removed. Throws SERVER_START_REFUSED
+ * if the v2 store is malformed.
  */
-export function correctedMembership(
-  membership: Membership,
-  { voters, votersOutgoing, learners }: ConfState,
-): Membership | undefined {
-  const current = new Set([...voters, ...votersOutgoing, ...learners]);
-  const stale = membership.members.filter(
-    ({ id, isLearner }) => !current.has(id) || isLearner !== learners.includes(id),
-  );
-  if (stale.length === 0) return undefined;
+export function receivedMembership(stored: Membership, { data, metadata }: Snapshot): Membership {
+  const sent = data === undefined || data.length === 0 ? stored : readV2Store(data).membership;
+  return { ...matching(sent, metadata.confState), version: sent.version ?? stored.version };
+}
+
+/** The members that raft's ConfState has, voters and learners. */
+export function idsIn({ voters, votersOutgoing, learners }: ConfState): ReadonlySet<MemberId> {
+  return new Set([...voters, ...votersOutgoing, ...learners]);
+}
+
+/** A sender that was upgraded from 3.5 may still list removed members, or voters as learners. */
+function matching(membership: Membership, confState: ConfState): Membership {
+  const current = idsIn(confState);
   const members = membership.members
     .filter(({ id }) => current.has(id))
-    .map((member) => ({ ...member, isLearner: learners.includes(member.id) }));
-  const gone = stale.map(({ id }) => id).filter((id) => !current.has(id));
-  return { ...membership, members, removed: [...membership.removed, ...gone] };
+    .map((member) => ({ ...member, isLearner: confState.learners.includes(member.id) }));
+  const known = [...membership.removed, ...membership.members.map(({ id }) => id)];
+  return { ...membership, members, removed: known.filter((id) => !current.has(id)) };
 }

@@ -4,12 +4,12 @@
  */
 import { Bucket } from '../../base/ports/backend.ts';
 import { type BackendMeta, loadMeta } from '../../mvcc/index.ts';
-import type { SnapshotMetadata } from '../../pb/index.ts';
+import type { Snapshot, SnapshotMetadata } from '../../pb/index.ts';
 import { importSnapshot } from './import-snapshot.ts';
 import type { ReadyState, StageState } from './ports.ts';
 import type { ReceivedSnapshots } from './received-snapshots.ts';
 import { FACT_KEYS, readFacts, receivedMetadata } from './snapshot-facts.ts';
-import { correctedMembership } from './snapshot-membership.ts';
+import { receivedMembership } from './snapshot-membership.ts';
 
 export interface StageSnapshotPorts {
   readonly received: ReceivedSnapshots;
@@ -24,19 +24,20 @@ export interface StagedSnapshot extends ReadyState {
 }
 
 /**
- * Opens or imports the received snapshot for `claimed`. Rejects with BboltError, SnapshotError,
- * MembershipError, BackendError or FileError; a partial import is then deleted, and the received
+ * Opens or imports the received snapshot that `sent` announced. Rejects with BboltError,
+ * SnapshotError, ServerError, MembershipError, BackendError or FileError; a partial import is then deleted, and the received
  * snapshot kept.
  */
 export async function stageSnapshot(
-  claimed: SnapshotMetadata,
+  sent: Snapshot,
   { received, stage, yieldTurn }: StageSnapshotPorts,
 ): Promise<StagedSnapshot> {
+  const claimed = sent.metadata;
   const snapshot = await received.openToInstall(claimed.index);
   if ('backend' in snapshot) return loadKept(claimed, snapshot);
   try {
     const place = receivedMetadata(snapshot.facts, claimed);
-    const membership = correctedMembership(await snapshot.membership(), place.confState);
+    const membership = receivedMembership(await snapshot.membership(), sent);
     const staged = await stage();
     try {
       await importSnapshot(snapshot.rows, place, {

@@ -2382,8 +2382,7 @@ export interface EtcdComparison {
   /** 0 if there has been no comparison. */
   lastMs: number;
   lastRevision: number;
-  /** Nothing can be compared until the cluster is compacted. */
-  needsCompaction: boolean;
+  peers: PeerComparison[];
 }
 
 export const EtcdComparison: MessageCodec<EtcdComparison> = {
@@ -2395,9 +2394,9 @@ export const EtcdComparison: MessageCodec<EtcdComparison> = {
     { protoName: 'different', name: 'different', number: 4, kind: 'int64', presence: 'implicit', counter: true },
     { protoName: 'last_ms', name: 'lastMs', number: 5, kind: 'int64', presence: 'implicit', counter: true },
     { protoName: 'last_revision', name: 'lastRevision', number: 6, kind: 'int64', presence: 'implicit', counter: true },
-    { protoName: 'needs_compaction', name: 'needsCompaction', number: 7, kind: 'bool', presence: 'implicit' },
+    { protoName: 'peers', name: 'peers', number: 8, kind: 'message', presence: 'repeated', message: () => PeerComparison },
   ],
-  create: (given = {}) => ({ sinceMs: given.sinceMs ?? 0, appliedEntries: given.appliedEntries ?? 0, equal: given.equal ?? 0, different: given.different ?? 0, lastMs: given.lastMs ?? 0, lastRevision: given.lastRevision ?? 0, needsCompaction: given.needsCompaction ?? false }),
+  create: (given = {}) => ({ sinceMs: given.sinceMs ?? 0, appliedEntries: given.appliedEntries ?? 0, equal: given.equal ?? 0, different: given.different ?? 0, lastMs: given.lastMs ?? 0, lastRevision: given.lastRevision ?? 0, peers: given.peers ?? [] }),
   decode: (bytes) => EtcdComparison.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newEtcdComparison();
@@ -2413,10 +2412,10 @@ export const EtcdComparison: MessageCodec<EtcdComparison> = {
 };
 
 export function newEtcdComparison(): EtcdComparison {
-  return { sinceMs: 0, appliedEntries: 0, equal: 0, different: 0, lastMs: 0, lastRevision: 0, needsCompaction: false };
+  return { sinceMs: 0, appliedEntries: 0, equal: 0, different: 0, lastMs: 0, lastRevision: 0, peers: [] };
 }
 
-const EtcdComparison_NUMBERS: readonly number[] = [1, 2, 3, 4, 5, 6, 7];
+const EtcdComparison_NUMBERS: readonly number[] = [1, 2, 3, 4, 5, 6, 8];
 
 export function mergeEtcdComparison(m: EtcdComparison, r: Reader): void {
   while (!r.done) {
@@ -2446,8 +2445,12 @@ export function mergeEtcdComparison(m: EtcdComparison, r: Reader): void {
         m.lastRevision = r.int64Counter();
         break;
       }
-      case 56: {
-        m.needsCompaction = r.bool();
+      case 66: {
+        const item = newPeerComparison();
+        const outer = r.enter();
+        mergePeerComparison(item, r);
+        r.leave(outer);
+        m.peers.push(item);
         break;
       }
       default:
@@ -2457,9 +2460,11 @@ export function mergeEtcdComparison(m: EtcdComparison, r: Reader): void {
 }
 
 export function writeEtcdComparison(m: EtcdComparison, w: Writer): void {
-  if (m.needsCompaction) {
-    w.bool(m.needsCompaction);
-    w.tag(56);
+  for (let i = m.peers.length - 1; i >= 0; i--) {
+    const mark = w.length;
+    writePeerComparison(m.peers[i] as PeerComparison, w);
+    w.delimit(mark);
+    w.tag(66);
   }
   if (m.lastRevision !== 0) {
     w.int64Counter(m.lastRevision);
@@ -2484,6 +2489,111 @@ export function writeEtcdComparison(m: EtcdComparison, w: Writer): void {
   if (m.sinceMs !== 0) {
     w.int64Counter(m.sinceMs);
     w.tag(8);
+  }
+}
+
+/** etcdts.PeerComparison. */
+export interface PeerComparison {
+  name: string;
+  /** A `ComparisonMethod`. */
+  method: string;
+  /** 0 if there has been no comparison. */
+  lastMs: number;
+  lastRevision: number;
+  isEqual: boolean;
+  /** 0 unless a slow response has paused the scans. */
+  pausedUntilMs: number;
+}
+
+export const PeerComparison: MessageCodec<PeerComparison> = {
+  typeName: 'etcdts.PeerComparison',
+  fields: [
+    { protoName: 'name', name: 'name', number: 1, kind: 'string', presence: 'implicit' },
+    { protoName: 'method', name: 'method', number: 2, kind: 'string', presence: 'implicit' },
+    { protoName: 'last_ms', name: 'lastMs', number: 3, kind: 'int64', presence: 'implicit', counter: true },
+    { protoName: 'last_revision', name: 'lastRevision', number: 4, kind: 'int64', presence: 'implicit', counter: true },
+    { protoName: 'is_equal', name: 'isEqual', number: 5, kind: 'bool', presence: 'implicit' },
+    { protoName: 'paused_until_ms', name: 'pausedUntilMs', number: 6, kind: 'int64', presence: 'implicit', counter: true },
+  ],
+  create: (given = {}) => ({ name: given.name ?? '', method: given.method ?? '', lastMs: given.lastMs ?? 0, lastRevision: given.lastRevision ?? 0, isEqual: given.isEqual ?? false, pausedUntilMs: given.pausedUntilMs ?? 0 }),
+  decode: (bytes) => PeerComparison.decodeFrom(new Reader(bytes)),
+  decodeFrom(reader) {
+    const message = newPeerComparison();
+    mergePeerComparison(message, reader);
+    return message;
+  },
+  encode(message) {
+    sharedWriter.reset();
+    writePeerComparison(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  write: writePeerComparison,
+};
+
+export function newPeerComparison(): PeerComparison {
+  return { name: '', method: '', lastMs: 0, lastRevision: 0, isEqual: false, pausedUntilMs: 0 };
+}
+
+const PeerComparison_NUMBERS: readonly number[] = [1, 2, 3, 4, 5, 6];
+
+export function mergePeerComparison(m: PeerComparison, r: Reader): void {
+  while (!r.done) {
+    const tag = r.tag();
+    switch (tag) {
+      case 10: {
+        m.name = r.string();
+        break;
+      }
+      case 18: {
+        m.method = r.string();
+        break;
+      }
+      case 24: {
+        m.lastMs = r.int64Counter();
+        break;
+      }
+      case 32: {
+        m.lastRevision = r.int64Counter();
+        break;
+      }
+      case 40: {
+        m.isEqual = r.bool();
+        break;
+      }
+      case 48: {
+        m.pausedUntilMs = r.int64Counter();
+        break;
+      }
+      default:
+        r.skipUnknown(tag, PeerComparison_NUMBERS);
+    }
+  }
+}
+
+export function writePeerComparison(m: PeerComparison, w: Writer): void {
+  if (m.pausedUntilMs !== 0) {
+    w.int64Counter(m.pausedUntilMs);
+    w.tag(48);
+  }
+  if (m.isEqual) {
+    w.bool(m.isEqual);
+    w.tag(40);
+  }
+  if (m.lastRevision !== 0) {
+    w.int64Counter(m.lastRevision);
+    w.tag(32);
+  }
+  if (m.lastMs !== 0) {
+    w.int64Counter(m.lastMs);
+    w.tag(24);
+  }
+  if (m.method !== '') {
+    w.string(m.method);
+    w.tag(18);
+  }
+  if (m.name !== '') {
+    w.string(m.name);
+    w.tag(10);
   }
 }
 

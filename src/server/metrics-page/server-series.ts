@@ -234,7 +234,8 @@ function divergenceSeries({ verdict }: ServerFacts): NumberSeries[] {
   ];
 }
 
-function comparisonSeries({ etcdComparison: { counts, differing } }: ServerFacts): NumberSeries[] {
+function comparisonSeries({ etcdComparison }: ServerFacts): NumberSeries[] {
+  const { counts, differing } = etcdComparison;
   return [
     gauge(
       'etcd_ts_etcd_differing_peers',
@@ -255,6 +256,11 @@ function comparisonSeries({ etcdComparison: { counts, differing } }: ServerFacts
       'etcd_ts_etcd_comparison_timestamp_seconds',
       'The time of the last comparison with an etcd member; 0 if there has been none.',
       () => (counts.last?.timeMs ?? 0) / 1000,
+    ),
+    gauge(
+      'etcd_ts_etcd_comparison_overdue_seconds',
+      'The time since the first write after the last comparison with an etcd member; 0 if no member runs etcd.',
+      () => etcdComparison.overdueMs / 1000,
     ),
   ];
 }

@@ -34,7 +34,12 @@ export async function takeInSnapshot(files: DataFiles, claimed: SnapshotMetadata
   }
   try {
     const stage = () => disks.stageBackend(KV);
-    await useState(await stageSnapshot(claimed, { received, stage, yieldTurn: noPause }));
+    await useState(
+      await stageSnapshot(
+        { metadata: claimed, data: undefined },
+        { received, stage, yieldTurn: noPause },
+      ),
+    );
     return 'accepted';
   } catch (error) {
     return refusalOf(error);

@@ -108,7 +108,10 @@ async function inAndOut(from: string, to: string, folder: string): Promise<void>
   await receiveSnapshot(place, body, { received, createFile: growingFiles(), yieldTurn });
   const current = await openStateDir(kv, files, PackedBackend.open);
   const stage = () => stageState(kv, files, PackedBackend.open);
-  const staged = await stageSnapshot(place, { received, stage, yieldTurn });
+  const staged = await stageSnapshot(
+    { metadata: place, data: undefined },
+    { received, stage, yieldTurn },
+  );
   await staged.adopt();
   await current.close();
   await staged.removePrevious(yieldTurn);

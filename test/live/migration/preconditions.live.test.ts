@@ -1,4 +1,4 @@
-/** The dry run and a start warn of what the migration guide requires. A mock plays an old etcd. */
+/** The dry run and a start check what the migration guide requires. A mock plays an old etcd. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { chmodSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
@@ -17,7 +17,7 @@ import {
 } from '../../support/processes.ts';
 import { until } from '../../support/until.ts';
 
-const DIVERGES = /if auth is enabled, .*"release":"3\.5\.16".*upgrade it to 3\.5\.30/;
+const DIVERGES = /with auth enabled, .*\(etcd 3\.5\.16\)/;
 
 async function ownRun(program: 'etcd-ts' | 'etcdutl-ts', ...words: string[]): Promise<string> {
   const [command, ...args] = ownCommand(program);
@@ -70,10 +70,10 @@ describe('preconditions of a migration', { skip: liveSkipReason('etcd') }, () =>
     const { mock, enableAuth, dryRun } = await start(t, 'etcd');
     assert.doesNotMatch(await dryRun(), /^(warning|error)/m);
     await enableAuth();
-    assert.match(await dryRun(), DIVERGES);
+    assert.match(await dryRun(), /^1\n.*^error +releases: with auth.*upgrade etcd to at least/ms);
     for (const [release, otherStatus, finding] of [
-      ['3.6.10', 404, /^0\n.*upgrade it to 3\.6\.11/s],
-      ['3.6.0', 404, /^0\n.*upgrade it to 3\.6\.11/s],
+      ['3.6.10', 404, /^1\n.*\(etcd 3\.6\.10\)/s],
+      ['3.6.0', 404, /^1\n.*\(etcd 3\.6\.0\)/s],
       ['3.4.30', 404, /^1\n.*"3\.4\.30"; upgrade it to etcd 3\.5/s],
       ['3.6.11', 404, undefined],
       // etcd-ts in a trial period.
@@ -81,13 +81,13 @@ describe('preconditions of a migration', { skip: liveSkipReason('etcd') }, () =>
     ] as const) {
       Object.assign(mock, { release, otherStatus });
       const output = await dryRun();
-      if (finding === undefined) assert.ok(!output.includes(`"release":"${release}"`), output);
+      if (finding === undefined) assert.match(output, /^0\n/);
       else assert.match(output, finding);
     }
   });
 
   it('the dry run warns of an alarm, a small quota, another name and a lost quorum', async (t) => {
-    const { send, dryRun } = await start(t, 'etcd');
+    const { mock, send, dryRun } = await start(t, 'etcd');
     await send('KV/Put', { key: 'k', value: 'v'.repeat(100_000) });
     await send('Maintenance/Alarm', { action: 1, memberID: '1', alarm: 1 });
     await send('Maintenance/Hash');
@@ -100,19 +100,26 @@ describe('preconditions of a migration', { skip: liveSkipReason('etcd') }, () =>
       'quorum: ',
     ])
       assert.match(output, new RegExp(`^warning +${warning}`, 'm'));
+    assert.match(output, /^error +releases: alarms are active \(NOSPACE at 1\).*3\.5\.16/m);
+    mock.release = '3.7.1';
+    assert.doesNotMatch(await dryRun(), /^error +releases/m);
   });
 
-  it('a member warns when auth is enabled, at its next start, and in the dry run of an upgrade', async (t) => {
-    const { member, send, enableAuth, dryRun } = await start(t, 'etcd-ts');
+  it('a member that has auth already only warns: at its start, and in the dry run of an upgrade', async (t) => {
+    const { mock, member, send, enableAuth, dryRun } = await start(t, 'etcd-ts');
     await send('Maintenance/Alarm', { action: 1, memberID: '1', alarm: 1 });
-    const warnings = (): number =>
-      member.log.split('\n').filter((line) => DIVERGES.test(line)).length;
-    await enableAuth();
-    await until('the first warning', () => warnings() === 1);
-    assert.match(await dryRun(), DIVERGES);
+    await assert.rejects(enableAuth(), DIVERGES);
+    mock.release = '3.5.30';
+    await send('Auth/AuthEnable');
+    mock.release = '3.5.16';
+    assert.match(await dryRun(), /^0\n.*^warning +releases: with auth enabled/ms);
     await member.stop();
     member.spawn();
-    await until('both warnings', () => /alarms are active.*if auth is enabled/s.test(member.log));
+    await until(
+      'both warnings',
+      () => /alarms are active/.test(member.log) && DIVERGES.test(member.log),
+    );
+    await until('the start', () => /ready to serve/.test(member.log));
   });
 
   it('an etcd-ts member in a trial period is not taken for an old etcd', async (t) => {
@@ -128,7 +135,7 @@ describe('preconditions of a migration', { skip: liveSkipReason('etcd') }, () =>
       `--listen-peer-urls=${member.peerUrl}`,
     );
     assert.match(output, /reports version "3\.5\.0"/);
-    assert.doesNotMatch(output, /if auth is enabled/);
+    assert.doesNotMatch(output, /with auth enabled/);
   });
 
   it("a data directory beside etcd's -> the dry run and migrate name the right one", async (t) => {

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Backend, Bucket } from '../../../src/base/ports/backend.ts';
+import { loadMeta, WriteBuffer } from '../../../src/mvcc/index.ts';
 import { PackedBackend } from '../../../src/server/disk-backend/rows/packed-backend.ts';
 import { openStateDir } from '../../../src/server/disk-backend/state-dir.ts';
 import { NodeFileSystem } from '../../../src/server/platform/files/node-file-system.ts';
@@ -20,6 +21,22 @@ export async function alterOurs(dataDir: string, alteration: Alteration): Promis
     await openStateDir(path, new NodeFileSystem(), PackedBackend.open),
     alteration,
   );
+}
+
+/** Lets `change` read and write any rows of a stopped member of etcd-ts. */
+export async function changeRows(
+  dataDir: string,
+  change: (buffer: WriteBuffer, backend: Backend) => void | Promise<void>,
+): Promise<void> {
+  const path = join(dataDir, 'member', 'kv');
+  const backend = await openStateDir(path, new NodeFileSystem(), PackedBackend.open);
+  try {
+    const buffer = new WriteBuffer(await loadMeta(backend), backend);
+    await change(buffer, backend);
+    await buffer.flush();
+  } finally {
+    await backend.close();
+  }
 }
 
 /** Closes the backend. */

@@ -171,6 +171,7 @@ export const OWN: Readonly<Record<string, SeriesShape>> = {
   etcd_ts_state_differing_peers: ['gauge'],
   etcd_ts_etcd_differing_peers: ['gauge'],
   etcd_ts_etcd_comparisons_total: ['counter', 'result'],
+  etcd_ts_etcd_comparison_overdue_seconds: ['gauge'],
   etcd_ts_etcd_comparison_timestamp_seconds: ['gauge'],
   etcd_ts_redirecting: ['gauge', 'reason'],
   etcd_ts_rollback_db_size_bytes: ['gauge'],

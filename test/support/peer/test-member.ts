@@ -25,6 +25,7 @@ export const NO_SERVICES: PeerServices = {
   respond: (rpc) => (rpc === 'wait-ms' ? '0' : undefined),
   isStalled: () => false,
   isLearner: () => false,
+  votersHash: async () => undefined,
   downgradeEnabled: unavailable,
 };
 

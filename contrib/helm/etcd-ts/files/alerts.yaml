@@ -72,6 +72,13 @@ groups:
         annotations:
           summary: A member's data differs from that of etcd.
           description: The data of {{ $labels.instance }} differs from that of {{ $value }} etcd members. Either side may be wrong. Its log has the revision.
+      - alert: EtcdTsComparisonStopped
+        expr: etcd_ts_etcd_comparison_overdue_seconds > 3 * 3600
+        labels:
+          severity: warning
+        annotations:
+          summary: A member's data is no longer compared with that of etcd.
+          description: "{{ $labels.instance }} has compared none of the writes of the last three hours. Its page /trial has the cause."
       - alert: EtcdTsMemberDiverged
         expr: etcd_ts_state_repairing == 1
         for: 5m

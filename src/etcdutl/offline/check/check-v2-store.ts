@@ -6,7 +6,7 @@
 import { CodedError } from '../../../base/coded-error.ts';
 import type { FileSystem } from '../../../base/ports/file-system.ts';
 import { decodeRequest, isMembershipV2 } from '../../../member/apply/entry-data.ts';
-import { readV2Store } from '../../../member/data-dir/v2-store.ts';
+import { readV2Store } from '../../../member/cluster/v2-store.ts';
 import { type Entry, EntryType } from '../../../pb/index.ts';
 import { walExists } from '../../../wal/index.ts';
 import { OfflineError } from '../errors.ts';

@@ -99,9 +99,9 @@ export class MemberStatusHandler {
   }
 
   #comparison(): MemberFacts['comparison'] {
-    const { counts, method } = this.#member.etcdComparison;
+    const { counts, peers } = this.#member.etcdComparison;
     const { sinceMs, appliedEntries, equal, different, last } = counts;
-    if (sinceMs === undefined || (method === 'nothing' && last === undefined)) return undefined;
+    if (sinceMs === undefined || (peers.length === 0 && last === undefined)) return undefined;
     return {
       sinceMs,
       appliedEntries,
@@ -109,7 +109,14 @@ export class MemberStatusHandler {
       different,
       lastMs: last?.timeMs ?? 0,
       lastRevision: last?.revision ?? 0,
-      needsCompaction: method === 'no compaction',
+      peers: peers.map(({ name, method, last: result, pausedUntilMs = 0 }) => ({
+        name,
+        method,
+        lastMs: result?.timeMs ?? 0,
+        lastRevision: result?.revision ?? 0,
+        isEqual: result?.isEqual ?? false,
+        pausedUntilMs: Math.round(pausedUntilMs),
+      })),
     };
   }
 

@@ -25,9 +25,9 @@ export const CLUSTERING_FLAGS = {
     'URLs at which the other members reach this member. Must match its entry in --initial-cluster.',
   ),
   'advertise-client-urls': flag(
-    urls(CLIENT),
+    urls(CLIENT, 'none'),
     parseUrlList(CLIENT),
-    'URLs at which clients reach this member, as published in the member list. Required with --listen-client-urls.',
+    'URLs at which clients reach this member, as published in the member list. Required with --listen-client-urls. With "none", a learner publishes no URL, and a voter its listen URLs.',
   ),
   'initial-cluster': flag(
     text,

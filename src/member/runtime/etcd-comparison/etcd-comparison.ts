@@ -14,8 +14,14 @@ import { CONDITIONS, type HealthConditions } from '../health/conditions.ts';
 import type { PeerHealthPorts } from '../health/peer-health.ts';
 import type { MemberEvents } from '../member-events.ts';
 import type { FetchPeerVersions } from '../member-options.ts';
-import type { MemberView } from '../member-view.ts';
+import { catchUp, type MemberView } from '../member-view.ts';
 import type { PeriodicTask, PeriodicTasks } from '../periodic-tasks.ts';
+import type {
+  ComparisonCounts,
+  ComparisonMethod,
+  LastResult,
+  PeerComparison,
+} from './comparison-report.ts';
 import { HashPlan, type HashPlanOptions, isQuickToScan, SCAN } from './hash-plan.ts';
 
 /** The least time between two rounds of requests. */
@@ -36,21 +42,6 @@ export interface EtcdComparisonPorts extends Pick<PeerHealthPorts, 'readAtPeer'>
   readonly events: MemberEvents;
   readonly conditions: HealthConditions;
   readonly logger: Logger;
-}
-
-/**
- * How hashes can be compared now. `no compaction`: a scan would delay etcd's writes, and this
- * member has seen no compaction. `nothing`: no connected peer runs etcd.
- */
-export type ComparisonMethod = 'scans' | 'compactions' | 'no compaction' | 'nothing';
-
-/** Counted since this process has caught up with its cluster. Times are those of the wall clock. */
-export interface ComparisonCounts {
-  sinceMs: number | undefined;
-  appliedEntries: number;
-  equal: number;
-  different: number;
-  last: { readonly timeMs: number; readonly revision: Revision } | undefined;
 }
 
 /** What is known about one process of a peer. It is discarded when the connection is lost. */
@@ -96,6 +87,10 @@ export class EtcdComparison implements PeriodicTask {
   readonly #options: HashPlanOptions;
   readonly #ports: EtcdComparisonPorts;
   readonly #peers = new Map<MemberId, Peer>();
+  readonly #results = new Map<MemberId, LastResult>();
+  /** This member's revision at the last comparison. */
+  #coveredRevision: Revision = 0;
+  #overdueSinceMs: number | undefined;
   #compactRevision: Revision = 0;
   #hasSeenCompaction = false;
   /** This member's revision when its verdict began. An equal hash of an earlier one proves nothing. */
@@ -107,11 +102,32 @@ export class EtcdComparison implements PeriodicTask {
     this.#ports = ports;
   }
 
-  get method(): ComparisonMethod {
-    const peers = this.#etcdPeers();
-    if (peers.length === 0) return 'nothing';
-    if (peers.some(({ id }) => this.#isFollower(id)) && isQuickToScan(this.#ports.member.store))
-      return 'scans';
+  /** One entry for each member that runs etcd. */
+  get peers(): PeerComparison[] {
+    const { cluster, health, clock } = this.#ports.member;
+    const runsEtcd = ({ id }: ClusterMember): boolean => health.peers.get(id)?.runsEtcd === true;
+    return cluster.members.filter(runsEtcd).map((etcd) => {
+      const plan = this.#peerOf(etcd.id)?.plan;
+      const pauseMs = (plan?.pausedUntilMs ?? 0) - clock.monotonicMs();
+      return {
+        name: nameOf(etcd),
+        method: plan === undefined ? 'not connected' : this.#methodOf(etcd, plan),
+        last: this.#results.get(etcd.id),
+        pausedUntilMs:
+          plan !== undefined && pauseMs > ROUND_INTERVAL_MS ? clock.wallMs() + pauseMs : undefined,
+      };
+    });
+  }
+
+  /** How long this member has had writes without any comparison since; 0 if no member runs etcd. */
+  get overdueMs(): number {
+    const sinceMs = this.#overdueSinceMs;
+    return sinceMs === undefined ? 0 : this.#ports.member.clock.monotonicMs() - sinceMs;
+  }
+
+  #methodOf({ id }: ClusterMember, plan: HashPlan): ComparisonMethod {
+    if (this.#isFollower(id) && isQuickToScan(this.#ports.member.store)) return 'scans';
+    if (!plan.storesHashes) return 'old release';
     return this.#hasSeenCompaction ? 'compactions' : 'no compaction';
   }
 
@@ -132,7 +148,7 @@ export class EtcdComparison implements PeriodicTask {
   }
 
   run(): Promise<void> | undefined {
-    const { cluster, health, store } = this.#ports.member;
+    const { cluster, health, store, clock } = this.#ports.member;
     if (this.#ports.divergence.keeper.trust === 'trusted') this.#doubtedRevision = undefined;
     else this.#doubtedRevision ??= store.currentRevision;
     for (const id of this.#peers.keys()) if (cluster.isRemoved(id)) this.#peers.delete(id);
@@ -141,6 +157,8 @@ export class EtcdComparison implements PeriodicTask {
       // Once a peer runs etcd-ts, the divergence check compares it instead.
       if (peer === undefined || !peer.runsEtcd) this.#setDiffering(id, undefined);
     }
+    const isOverdue = store.currentRevision > this.#coveredRevision && this.peers.length > 0;
+    this.#overdueSinceMs = isOverdue ? (this.#overdueSinceMs ?? clock.monotonicMs()) : undefined;
     const peers = this.#etcdPeers();
     return peers.length === 0 ? undefined : this.#visit(peers);
   }
@@ -191,7 +209,7 @@ export class EtcdComparison implements PeriodicTask {
   async #meet(etcd: ClusterMember): Promise<void> {
     const { member, fetchPeerVersions } = this.#ports;
     const activeSince = this.#ports.activeSince(etcd.id);
-    if (activeSince === undefined || !(await this.#catchUp())) return;
+    if (activeSince === undefined || !(await catchUp(member))) return;
     const [version] = await new Promise<readonly (string | undefined)[]>((resolve) =>
       fetchPeerVersions([etcd], resolve),
     );
@@ -286,9 +304,9 @@ export class EtcdComparison implements PeriodicTask {
     const { member, readAtPeer } = this.#ports;
     const { store } = member;
     const lowest = store.currentRevision;
-    if (!(await this.#catchUp()) || !(await readAtPeer(peer)) || !isStillWanted()) return undefined;
+    if (!(await catchUp(member)) || !(await readAtPeer(peer)) || !isStillWanted()) return undefined;
     const response = await this.#request(peer, asked);
-    if (response === undefined || !(await this.#catchUp()) || store !== member.store)
+    if (response === undefined || !(await catchUp(member)) || store !== member.store)
       return undefined;
     const revision = asked.revision === SCAN ? response.currentRevision : asked.revision;
     const question = { ...asked, revision };
@@ -326,17 +344,13 @@ export class EtcdComparison implements PeriodicTask {
     return undefined;
   }
 
-  /** Resolves to whether this member has applied all that was committed before the call. */
-  #catchUp(): Promise<boolean> {
-    return new Promise((resolve) =>
-      this.#ports.member.linearizable({ run: () => resolve(true), fail: () => resolve(false) }),
-    );
-  }
-
   #record(etcd: ClusterMember, { isEqual, revision, fields }: Finding): void {
     const { member, logger } = this.#ports;
     this.counts[isEqual ? 'equal' : 'different']++;
     this.counts.last = { timeMs: member.clock.wallMs(), revision };
+    this.#results.set(etcd.id, { ...this.counts.last, isEqual });
+    this.#coveredRevision = member.store.currentRevision;
+    this.#overdueSinceMs = undefined;
     if (isEqual !== this.differing.has(etcd.id)) return;
     const about = { 'remote-peer-id': hexId(etcd.id), 'remote-peer-name': etcd.name, revision };
     if (isEqual) logger.info("this member's KV hash equals that of the etcd member again", about);

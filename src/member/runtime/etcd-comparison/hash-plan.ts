@@ -46,7 +46,9 @@ function storesHashes(serverVersion: string): boolean {
 }
 
 export class HashPlan {
-  readonly #storesHashes: boolean;
+  readonly storesHashes: boolean;
+  /** Until this time, no hash is requested for which the peer might scan. */
+  pausedUntilMs = -Infinity;
   readonly #options: HashPlanOptions;
   /** When the peer will very likely have finished all compactions. */
   #idleMs = -Infinity;
@@ -67,7 +69,7 @@ export class HashPlan {
   #requested: Revision = 0;
   /** The newest compaction whose hash the peer has returned. */
   #stored: Revision | undefined;
-  #pausedUntilMs = -Infinity;
+  #wasSlow = false;
 
   /**
    * `store` must have applied all compactions that were committed before the peer's process
@@ -75,7 +77,7 @@ export class HashPlan {
    */
   constructor(options: HashPlanOptions, serverVersion: string, store: PlannedStore, nowMs: number) {
     this.#options = options;
-    this.#storesHashes = storesHashes(serverVersion);
+    this.storesHashes = storesHashes(serverVersion);
     if (store.compactRevision > 0) this.#addCompaction(store, nowMs);
   }
 
@@ -104,10 +106,10 @@ export class HashPlan {
    * The revision to request from a peer that has applied all that `store` has; undefined for none.
    */
   choose(store: PlannedStore, isFollower: boolean, nowMs: number): Revision | undefined {
-    if (nowMs < this.#pausedUntilMs) return undefined;
-    if (isFollower && nowMs >= this.#smallMs && isQuickToScan(store)) return SCAN;
-    if (!this.#storesHashes) return undefined;
-    const isPromised = nowMs >= this.#idleMs;
+    const isPaused = nowMs < this.pausedUntilMs;
+    if (!isPaused && isFollower && nowMs >= this.#smallMs && isQuickToScan(store)) return SCAN;
+    if (!this.storesHashes) return undefined;
+    const isPromised = !isPaused && nowMs >= this.#idleMs;
     // Safe to request while the revision is still in this member's future: a peer with the same
     // data returns an error, and does not scan.
     if (isPromised && (this.#rejected ?? 0) > store.currentRevision) return this.#rejected;
@@ -124,14 +126,17 @@ export class HashPlan {
 
   /** Whether the hash of `revision` may be requested now, even from a leader: it is stored, or a scan is short. */
   allows(revision: Revision, store: PlannedStore, nowMs: number): boolean {
-    const isStored = revision < store.compactRevision && nowMs >= this.#pausedUntilMs;
-    return isStored || [SCAN, revision].includes(this.choose(store, true, nowMs) ?? -1);
+    return (
+      revision < store.compactRevision ||
+      [SCAN, revision].includes(this.choose(store, true, nowMs) ?? -1)
+    );
   }
 
   /**
-   * Records a response, and pauses further requests. `isStored` is false after a scan or a failure.
-   * `requesters` is the number of members that may be sending such requests to this peer. For a
-   * slow response, the pause grows with the square of its duration: 1 s leads to 17 minutes.
+   * Records a response. `isStored` is false after a scan or a failure, which pauses further scans.
+   * `requesters` is the number of members that may be sending such requests to this peer. One slow
+   * response may be the network's fault. From the second in a row, the pause grows with the square of
+   * the duration: 1 s leads to 17 minutes.
    */
   noteResponse(
     revision: Revision,
@@ -143,9 +148,11 @@ export class HashPlan {
     if (revision <= this.#compactRevision) this.#requested = Math.max(this.#requested, revision);
     if (isStored) this.#stored = revision;
     else if (revision === this.#stored) this.#stored = undefined;
-    const factor = SCAN_PAUSE_FACTOR * Math.max(1, tookMs / SCAN_MS_MAX);
+    if (isStored) return;
+    const factor = SCAN_PAUSE_FACTOR * (this.#wasSlow ? Math.max(1, tookMs / SCAN_MS_MAX) : 1);
+    this.#wasSlow = tookMs > SCAN_MS_MAX;
     const pauseMs = Math.min(PAUSE_MS_MAX, requesters * factor * tookMs);
-    this.#pausedUntilMs = Math.max(this.#pausedUntilMs, nowMs + pauseMs);
+    this.pausedUntilMs = Math.max(this.pausedUntilMs, nowMs + pauseMs);
   }
 
   /** etcd's compaction reads all rows, and commits and sleeps after each batch of them. */

@@ -8,7 +8,7 @@
 
 import { defined } from '../../../base/assert.ts';
 import type { LogIndex, MemberId, Term } from '../../../base/ids.ts';
-import { type Message, MessageType, type SnapshotMetadata } from '../../../pb/index.ts';
+import { type ConfState, type Message, MessageType, type Snapshot } from '../../../pb/index.ts';
 import {
   NO_MEMBER,
   RAFT_DEFAULTS,
@@ -141,6 +141,10 @@ export class MemberNode {
 
   get appliedIndex(): LogIndex {
     return this.#ports.raft.appliedIndex;
+  }
+
+  get confState(): ConfState {
+    return this.#ports.raft.confState;
   }
 
   /** Size of the in-memory raft log. */
@@ -393,7 +397,7 @@ export class MemberNode {
     // Readys are durable, while one of them may still be in flight (NODE-I1).
     this.wal.write(ready, this.#membership.isSyncing, (error) => {
       this.#onPersisted(ready.number, error);
-      if (snapshot !== undefined) this.#install(snapshot.metadata);
+      if (snapshot !== undefined) this.#install(snapshot);
     });
   }
 
@@ -413,15 +417,15 @@ export class MemberNode {
   }
 
   /** Swaps in the snapshot's database. Only valid once the snapshot's Ready is durable. */
-  #install(metadata: SnapshotMetadata): void {
+  #install(snapshot: Snapshot): void {
     const { raft, states } = this.#ports;
     if (this.#isStopped) return;
     defined(states, 'a node that accepts snapshots must have an installer').install(
-      metadata,
+      snapshot,
       () => {
         // A removal halts the member before its owner stops the installer.
         if (this.#isStopped) return;
-        raft.applied(metadata.index);
+        raft.applied(snapshot.metadata.index);
         this.wake();
       },
     );

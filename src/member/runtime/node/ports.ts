@@ -4,7 +4,7 @@ import type { Clock } from '../../../base/ports/clock.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
 import type { PeerTransport } from '../../../base/ports/peer-transport.ts';
 import type { Scheduler } from '../../../base/ports/scheduler.ts';
-import type { Entry, Message, SnapshotMetadata } from '../../../pb/index.ts';
+import type { Entry, Message, Snapshot } from '../../../pb/index.ts';
 import type { Raft } from '../../../raft/index.ts';
 import type { LogWriter } from '../../../wal/index.ts';
 import type { MemberEvents } from '../member-events.ts';
@@ -37,10 +37,10 @@ export interface SnapshotInstaller {
   has(index: LogIndex): boolean;
   /**
    * Installs that database, and calls `done` in the turn in which it becomes the state machine. The
-   * WAL must already cover `metadata.index`, by a snapshot record or by entries: a member whose
+   * WAL must already cover its index, by a snapshot record or by entries: a member whose
    * backend is ahead of its WAL fails to start.
    */
-  install(metadata: SnapshotMetadata, done: () => void): void;
+  install(snapshot: Snapshot, done: () => void): void;
 }
 
 export interface MemberNodePorts extends Pick<RoundPacerPorts, 'mayOverlap'> {

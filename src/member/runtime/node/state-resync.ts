@@ -10,7 +10,7 @@
  * no crash can leave the backend ahead of the WAL.
  */
 import type { LogIndex, MemberId } from '../../../base/ids.ts';
-import { Message, MessageType, Snapshot, type SnapshotMetadata } from '../../../pb/index.ts';
+import { Message, MessageType, Snapshot } from '../../../pb/index.ts';
 import type { MemberNodePorts } from './ports.ts';
 
 type StateResyncPorts = Pick<MemberNodePorts, 'raft' | 'transport' | 'states' | 'entries'> & {
@@ -24,7 +24,7 @@ type StateResyncPorts = Pick<MemberNodePorts, 'raft' | 'transport' | 'states' | 
 type Phase =
   | { readonly name: 'idle' | 'installing' }
   | { readonly name: 'awaiting'; readonly leader: MemberId }
-  | { readonly name: 'nearing'; readonly target: SnapshotMetadata };
+  | { readonly name: 'nearing'; readonly target: Snapshot };
 
 export class StateResync {
   /** The highest index that the Ready loop may apply; 0 pauses applying. */
@@ -73,7 +73,7 @@ export class StateResync {
   received({ from, snapshot }: Message): void {
     const phase = this.#phase;
     if (phase.name !== 'awaiting' || from !== phase.leader || snapshot === undefined) return;
-    this.#enter({ name: 'nearing', target: snapshot.metadata }, snapshot.metadata.index);
+    this.#enter({ name: 'nearing', target: snapshot }, snapshot.metadata.index);
   }
 
   /** Starts the swap once the snapshot's index is applied. To be called after each apply slice. */
@@ -81,13 +81,13 @@ export class StateResync {
     if (this.#phase.name !== 'nearing') return;
     const { raft, states, entries } = this.#ports;
     const { target } = this.#phase;
+    const { index } = target.metadata;
     const end = (): void => this.#enter({ name: 'idle' }, Infinity);
     // Abort if raft is installing a snapshot itself, or if this one is stale or its file is gone.
-    if (raft.isInstalling || raft.appliedIndex > target.index || states?.has(target.index) !== true)
-      return end();
+    if (raft.isInstalling || raft.appliedIndex > index || states?.has(index) !== true) return end();
     // An entry that began before applying was paused may still advance the applied index.
-    if (raft.appliedIndex < target.index || !entries().hasRoom) return;
-    if (raft.persistedIndex < target.index) return;
+    if (raft.appliedIndex < index || !entries().hasRoom) return;
+    if (raft.persistedIndex < index) return;
     this.#phase = { name: 'installing' };
     states.install(target, end);
   }

@@ -6,7 +6,7 @@ import type { LogIndex } from '../../../base/ids.ts';
 import { FileError } from '../../../base/ports/file-system.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
 import type { Scheduler } from '../../../base/ports/scheduler.ts';
-import type { SnapshotMetadata } from '../../../pb/index.ts';
+import type { Snapshot } from '../../../pb/index.ts';
 import { ServerError } from '../../cluster/server-error.ts';
 import type { MemberMeters } from '../../meters/member-meters.ts';
 import type { StageState } from '../../state-transfer/ports.ts';
@@ -46,9 +46,9 @@ export class MemberSnapshotInstaller implements SnapshotInstaller {
     return this.#ports.received.has(index);
   }
 
-  install(metadata: SnapshotMetadata, done: () => void): void {
+  install(snapshot: Snapshot, done: () => void): void {
     this.#running = this.#running
-      .then(() => this.#install(metadata, done))
+      .then(() => this.#install(snapshot, done))
       .catch((error: unknown) => {
         if (!this.#isStopped) this.#ports.fatal(error);
       });
@@ -60,14 +60,14 @@ export class MemberSnapshotInstaller implements SnapshotInstaller {
     return this.#running;
   }
 
-  async #install(metadata: SnapshotMetadata, done: () => void): Promise<void> {
+  async #install(snapshot: Snapshot, done: () => void): Promise<void> {
     const { received, stage, logger, meters } = this.#ports;
-    const { index, term } = metadata;
+    const { index, term } = snapshot.metadata;
     const fields = { 'snapshot-index': index, 'snapshot-term': term };
     logger.info('applying snapshot', fields);
     meters.isInstalling = true;
     const yieldTurn = (): Promise<void> => this.#yieldTurn();
-    const staged = await stageSnapshot(metadata, { received, stage, yieldTurn });
+    const staged = await stageSnapshot(snapshot, { received, stage, yieldTurn });
     const previous = await this.#swapIn(staged, done);
     meters.isInstalling = false;
     logger.info('applied snapshot', fields);

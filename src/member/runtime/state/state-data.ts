@@ -18,13 +18,15 @@ import {
   WriteBuffer,
 } from '../../../mvcc/index.ts';
 import { WireError } from '../../../pb/index.ts';
+import { parseConfState } from '../../apply/conf-state-json.ts';
 import type { ReplicatedState } from '../../apply/replicated-state.ts';
 import { Alarms } from '../../cluster/alarms.ts';
-import { checkServerVersion, checkStorageVersion } from '../../cluster/check-version.ts';
+import { checkOwnVersion, checkStorageVersion } from '../../cluster/check-version.ts';
 import { Cluster, type ClusterOptions } from '../../cluster/cluster.ts';
 import { ServerError } from '../../cluster/server-error.ts';
 import { allRows, visitRows } from '../../cluster/stored-membership.ts';
 import { MEMORY_PLAN_DEFAULT, type MemoryPlan } from '../../config/memory-plan.ts';
+import { idsIn } from '../../state-transfer/snapshot-membership.ts';
 import type { CompactionLog } from './compaction-report.ts';
 import { StateSize } from './state-size.ts';
 
@@ -98,7 +100,9 @@ export async function restoreStateData(
   // Leases first: the store attaches keys to them as it loads.
   await restoreBucket('lease', () => restoreLeases(lessor, backend));
   await cluster.restore(backend);
-  checkServerVersion(cluster.version, cluster.isAlone);
+  if (meta.confState !== undefined)
+    for (const id of idsIn(parseConfState(meta.confState))) cluster.reinstate(id);
+  checkOwnVersion(cluster);
   checkStorageVersion(cluster.storageVersion);
   if (previous === undefined) checkLearners(cluster);
   cluster.migrateStorage();

@@ -4,7 +4,7 @@
  */
 import type { Logger } from '../../../base/ports/logger.ts';
 import type { Scheduler } from '../../../base/ports/scheduler.ts';
-import { checkServerVersion } from '../../cluster/check-version.ts';
+import { checkOwnVersion } from '../../cluster/check-version.ts';
 import { hexId } from '../../cluster/member.ts';
 import { CLUSTER_VERSION } from '../../cluster/release.ts';
 import {
@@ -79,10 +79,10 @@ export class MemberVersioning {
    * SERVER_START_REFUSED if this server is too old for the new version; the member must then stop.
    */
   versionSet(previous: string | undefined): void {
-    const { version, isAlone } = this.#owner.cluster;
+    const { version } = this.#owner.cluster;
     this.#logVersion(previous);
     this.#checkLimit();
-    checkServerVersion(version, isAlone);
+    checkOwnVersion(this.#owner.cluster);
     this.#ports.onSettled();
     // After a downgrade, the log may hold entries that only newer servers can apply. After an
     // upgrade, it may hold 3.5's v2 entries, which crash a joining 3.7 server.

@@ -5,7 +5,9 @@
 import { goDurationText } from '../../../base/go-duration.ts';
 import type { LogFields, Logger } from '../../../base/ports/logger.ts';
 import type { Scheduler } from '../../../base/ports/scheduler.ts';
+import { checkServerVersion } from '../../cluster/check-version.ts';
 import { attributesText, hexId } from '../../cluster/member.ts';
+import { type MemberUrl, urlTexts } from '../../config/member-url.ts';
 import type { MemberView } from '../member-view.ts';
 
 /** Delay before a failed proposal is retried, for example if there was no leader. */
@@ -16,7 +18,15 @@ interface Attributes {
   readonly clientURLs: readonly string[];
 }
 
+export interface PublisherOptions {
+  readonly requestTimeoutMs: number;
+  readonly attributes: Attributes;
+  readonly listenClientUrls?: readonly MemberUrl[];
+}
+
 export interface PublisherPorts {
+  /** Rejects if this member must not join its cluster as a voter. */
+  readonly checkNewVoter: () => Promise<void>;
   readonly scheduler: Scheduler;
   readonly logger: Logger;
 }
@@ -29,21 +39,16 @@ export class Publisher {
   readonly published: Promise<void>;
   /** Resolves once the attributes are applied, which shows that the member has caught up. */
   readonly applied: Promise<void>;
-  readonly #requestTimeoutMs: number;
+  readonly #options: PublisherOptions;
   readonly #member: MemberView;
   readonly #ports: PublisherPorts;
   #resolve: () => void = () => undefined;
   #resolveApplied: () => void = () => undefined;
   #isStopped = false;
   #isApplied = false;
-  #attributes: Attributes | undefined;
 
-  constructor(
-    options: { readonly requestTimeoutMs: number },
-    member: MemberView,
-    ports: PublisherPorts,
-  ) {
-    this.#requestTimeoutMs = options.requestTimeoutMs;
+  constructor(options: PublisherOptions, member: MemberView, ports: PublisherPorts) {
+    this.#options = options;
     this.#member = member;
     this.#ports = ports;
     this.published = new Promise((resolve) => {
@@ -54,22 +59,72 @@ export class Publisher {
     });
   }
 
-  publish(attributes: Attributes): void {
-    if (this.#isStopped || this.#isApplied) return;
-    this.#attributes = attributes;
-    const memberAttributes = { name: attributes.name, clientUrls: [...attributes.clientURLs] };
-    const memberID = this.#member.cluster.localId;
-    const { scheduler, logger } = this.#ports;
-    this.#member.propose('clusterMemberAttrSet', { memberID, memberAttributes }, ({ error }) => {
-      if (error !== undefined) {
-        if (this.#isStopped) return;
-        const fields = { ...this.#fields(attributes), error };
-        logger.warn('failed to publish local member to cluster through raft', fields);
-        scheduler.after(RETRY_MS, () => this.publish(attributes));
-        return;
-      }
-      this.#markApplied(attributes);
+  start(): void {
+    if (this.#member.cluster.hasJoined) this.#publish();
+    else this.#join();
+  }
+
+  /** Must be called after each membership change: a promotion can change the attributes. */
+  reconfigured(): void {
+    const { cluster } = this.#member;
+    if (
+      this.#isApplied &&
+      cluster.member(cluster.localId) !== undefined &&
+      !this.#isListed() &&
+      this.#options.attributes.clientURLs.length === 0
+    )
+      this.#publish();
+  }
+
+  /** A member that is new to its cluster catches up first, so that it can judge the present state. */
+  #join(): void {
+    const check = async (): Promise<void> => {
+      const { version, isAlone, isLearner } = this.#member.cluster;
+      checkServerVersion(version, isAlone);
+      if (!isLearner) await this.#ports.checkNewVoter();
+      this.#publish();
+    };
+    this.#member.linearizable({
+      run: () => void check().catch((error: unknown) => this.#member.fatal(error)),
+      fail: (error) => this.#retry(error, () => this.#join()),
     });
+  }
+
+  #publish(): void {
+    if (this.#isStopped) return;
+    const { name, clientURLs } = this.#attributes;
+    const memberAttributes = { name, clientUrls: [...clientURLs] };
+    const memberID = this.#member.cluster.localId;
+    this.#member.propose('clusterMemberAttrSet', { memberID, memberAttributes }, ({ error }) => {
+      if (error === undefined) this.#markApplied();
+      else if (!this.#isDone())
+        this.#retry(error, () => (this.#isDone() ? undefined : this.#publish()));
+    });
+  }
+
+  #retry(error: unknown, again: () => void): void {
+    if (this.#isStopped) return;
+    const { scheduler, logger } = this.#ports;
+    const fields = { ...this.#fields(), error };
+    logger.warn('failed to publish local member to cluster through raft', fields);
+    scheduler.after(RETRY_MS, again);
+  }
+
+  /** Only a learner may go without client URLs: they show that a voter has run, and had data. */
+  get #attributes(): Attributes {
+    const { attributes, listenClientUrls } = this.#options;
+    if (attributes.clientURLs.length > 0 || this.#member.cluster.isLearner) return attributes;
+    return { ...attributes, clientURLs: urlTexts(listenClientUrls ?? []) };
+  }
+
+  #isListed(): boolean {
+    const { cluster } = this.#member;
+    const own = cluster.member(cluster.localId);
+    return own !== undefined && attributesText(own) === attributesText(this.#attributes);
+  }
+
+  #isDone(): boolean {
+    return this.#isApplied && this.#isListed();
   }
 
   /**
@@ -77,13 +132,8 @@ export class Publisher {
    * entry is never applied locally, so the proposal would not complete.
    */
   stateReplaced(): void {
-    const { cluster } = this.#member;
-    const own = cluster.member(cluster.localId);
-    const isPublished =
-      own !== undefined &&
-      own.name === this.#attributes?.name &&
-      own.clientURLs.join() === this.#attributes.clientURLs.join();
-    if (isPublished && !this.#isApplied) this.#markApplied(own);
+    if (this.#isApplied) this.reconfigured();
+    else if (this.#isListed()) this.#markApplied();
   }
 
   /** Must be called whenever the cluster version may have been set, which `published` waits for. */
@@ -95,21 +145,22 @@ export class Publisher {
     this.#isStopped = true;
   }
 
-  #markApplied(attributes: Attributes): void {
+  #markApplied(): void {
     this.#isApplied = true;
     this.#resolveApplied();
-    const fields = this.#fields(attributes);
+    const fields = this.#fields();
     this.#ports.logger.info('published local member to cluster through raft', fields);
     this.versionSettled();
+    this.reconfigured();
   }
 
-  #fields(attributes: Attributes): LogFields {
+  #fields(): LogFields {
     const { id, localId } = this.#member.cluster;
     return {
       'local-member-id': hexId(localId),
-      'local-member-attributes': attributesText(attributes),
+      'local-member-attributes': attributesText(this.#attributes),
       'cluster-id': hexId(id),
-      'publish-timeout': goDurationText(this.#requestTimeoutMs),
+      'publish-timeout': goDurationText(this.#options.requestTimeoutMs),
     };
   }
 }

@@ -28,11 +28,6 @@ export async function serveHashKv(call: PeerCall): Promise<void> {
     sendText(response, 412, 'cluster ID mismatch\n');
     return;
   }
-  // A mismatch would make etcd raise CORRUPT for the whole cluster, or fail a member's start.
-  if (services.isLearner() && headerValue(request, 'user-agent')?.startsWith(ETCD_AGENT) === true) {
-    sendText(response, 503, "a learner of etcd-ts takes no part in etcd's corruption checks\n");
-    return;
-  }
   const body = await readWholeBody(call, HASH_REQUEST_BYTES_MAX);
   if (body === undefined) return;
   const revision = requestedRevision(body);
@@ -46,7 +41,14 @@ export async function serveHashKv(call: PeerCall): Promise<void> {
     },
   };
   try {
-    const hash = await services.hashes.hashAt(revision, caller);
+    // A mismatch would make etcd raise CORRUPT for the whole cluster, or fail a member's start.
+    const abstains =
+      services.isLearner() && headerValue(request, 'user-agent')?.startsWith(ETCD_AGENT) === true;
+    const hash = await (abstains
+      ? services.votersHash(revision)
+      : services.hashes.hashAt(revision, caller));
+    if (hash === undefined)
+      return sendText(response, 503, 'a learner of etcd-ts gives etcd no hash of its own\n');
     response.setHeader('X-Etcd-Cluster-Id', clusterId);
     sendJson(response, 200, hashJson(hash));
   } catch (error) {

@@ -16,6 +16,8 @@ export interface PeerServices {
   readonly version: VersionView;
   readonly membership: PeerMembership;
   readonly hashes: PeerHashes;
+  /** The hash that a majority of the voters has stored for a compaction, if there is one. */
+  readonly votersHash: (revision: number) => Promise<PeerHash | undefined>;
   readonly leases: PeerLeases;
   /** Serves the `ExtensionRpc`s that need no flag. Undefined for any other request. */
   readonly respond: (rpc: string, text: string) => string | Promise<string> | undefined;
@@ -90,6 +92,7 @@ export function memberServices(member: MemberView, version: VersionView): PeerSe
         }),
     },
     hashes: { hashAt: (revision, caller) => hashAt(member, revision, caller) },
+    votersHash: (revision) => member.etcdPeers.votersHash(revision),
     leases: {
       renew: (id, proof) => promised((done) => leases.renewAsLeader(id, done, proof)),
       timeToLive: (id, { withKeys }, proof) =>

@@ -81,11 +81,14 @@ describe('snapshot exchange', () => {
     await receiver.exchange.save(outgoing.message, outgoing.body, 'bbolt');
     await outgoing.close();
     const current = await receiver.disks.openBackend('/kv');
-    const staged = await stageSnapshot(PLACE, {
-      received: receiver.received,
-      stage: () => receiver.disks.stageBackend('/kv'),
-      yieldTurn: noPause,
-    });
+    const staged = await stageSnapshot(
+      { metadata: PLACE, data: undefined },
+      {
+        received: receiver.received,
+        stage: () => receiver.disks.stageBackend('/kv'),
+        yieldTurn: noPause,
+      },
+    );
     assert.deepEqual(await namedRows(staged.backend), await namedRows(state.backend));
     await staged.backend.close();
     await current.close();
@@ -150,11 +153,14 @@ describe('snapshot exchange', () => {
       });
       await receiver.exchange.save(message, taken.chunks(), 'bbolt');
       await taken.close();
-      const staged = await stageSnapshot(PLACE, {
-        received: receiver.received,
-        stage: () => receiver.disks.stageBackend('/kv'),
-        yieldTurn: noPause,
-      });
+      const staged = await stageSnapshot(
+        { metadata: PLACE, data: undefined },
+        {
+          received: receiver.received,
+          stage: () => receiver.disks.stageBackend('/kv'),
+          yieldTurn: noPause,
+        },
+      );
       assert.deepEqual(staged.place, PLACE);
       assert.equal(staged.meta.term, PLACE.term);
       const confState = staged.backend.getSync(Bucket.meta, MetaKey.confState);

@@ -51,7 +51,7 @@ async function member(state: FilledState, checkSpace?: (path: string, bytes: num
     exchange,
     save,
     list,
-    open: () => stageSnapshot(PLACE, ports),
+    open: () => stageSnapshot({ metadata: PLACE, data: undefined }, ports),
   };
 }
 

@@ -4,6 +4,7 @@ import { BackendError, Bucket } from '../../../../src/base/ports/backend.ts';
 import { utf8Bytes } from '../../../../src/base/utf8.ts';
 import { memberJson } from '../../../../src/member/cluster/member.ts';
 import { storedMembership } from '../../../../src/member/cluster/stored-membership.ts';
+import { v2StoreJson } from '../../../../src/member/cluster/v2-store-json.ts';
 import { receiveSnapshot } from '../../../../src/member/state-transfer/receive-snapshot.ts';
 import { ReceivedSnapshots } from '../../../../src/member/state-transfer/received-snapshots.ts';
 import {
@@ -68,9 +69,9 @@ class Machine {
     return new ReceivedSnapshots(SNAP, this.disks.files, NO_KEPT_STATES);
   }
 
-  stage(yieldTurn = noPause): Promise<StagedSnapshot> {
+  stage(yieldTurn = noPause, data?: Uint8Array): Promise<StagedSnapshot> {
     const stage = () => this.disks.stageBackend(KV);
-    return stageSnapshot(PLACE, { received: this.received, stage, yieldTurn });
+    return stageSnapshot({ metadata: PLACE, data }, { received: this.received, stage, yieldTurn });
   }
 
   /** Installs the snapshot, from the import to the removal of the previous state. */
@@ -118,6 +119,23 @@ describe('stage a snapshot', () => {
     await staged.backend.close();
     await current.close();
     assert.equal(await machine.stateAfterRestart(), 'old');
+  });
+
+  it("the message has a v2 store -> its members replace the database's rows", async () => {
+    const state = await filledState(1);
+    state.buffer.put(Bucket.membersRemoved, utf8Bytes('9'), utf8Bytes('removed'));
+    const members = [
+      { ...MEMBER, peerURLs: ['http://moved:2380'] },
+      { ...MEMBER, id: 9n, isLearner: true },
+    ];
+    const data = utf8Bytes(v2StoreJson({ members, removed: [5n], version: undefined }));
+    const staged = await (await Machine.make(await snapshotBytes(state))).stage(noPause, data);
+    assert.deepEqual(await storedMembership(staged.backend), {
+      members,
+      removed: [5n],
+      version: '3.6.0',
+      downgradeTarget: undefined,
+    });
   });
 
   it("stale member rows of etcd 3.5 -> corrected by the message's configuration", async () => {
@@ -179,7 +197,10 @@ describe('stage a snapshot', () => {
         return staged;
       };
       const ports = { received: machine.received, stage, yieldTurn: noPause };
-      await assert.rejects(stageSnapshot(PLACE, ports), BackendError);
+      await assert.rejects(
+        stageSnapshot({ metadata: PLACE, data: undefined }, ports),
+        BackendError,
+      );
       await current.close();
       assert.deepEqual(machine.disks.files.list(KV), ['1', 'current']);
       assert.equal(await machine.stateAfterRestart(), 'old');

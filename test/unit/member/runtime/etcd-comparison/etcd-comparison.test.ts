@@ -85,7 +85,20 @@ function mixed(rowBytes = 1000) {
     store.compactionHashes.push({ revision, compactRevision, hash: 7, isComparable: true });
   };
   const errors = () => logger.lines.filter(({ level }) => level === 'error');
-  return { comparison, member, etcd, store, conditions, next, compact, errors, keeper, weighed };
+  const wait = (ms: number): void => void (nowMs += ms);
+  return {
+    wait,
+    comparison,
+    member,
+    etcd,
+    store,
+    conditions,
+    next,
+    compact,
+    errors,
+    keeper,
+    weighed,
+  };
 }
 
 describe('EtcdComparison', () => {
@@ -95,6 +108,26 @@ describe('EtcdComparison', () => {
     await next({ applies: false });
     await next({ afterMs: 0, applies: false });
     assert.deepEqual(etcd.requests, [0]);
+  });
+
+  it('a slow scan -> the report shows the pause, and later writes are overdue until it ends', async () => {
+    const { comparison, etcd, store, next, wait } = mixed();
+    const report = () => comparisonReport(comparison, { isLearner: true, difference: undefined });
+    etcd.onRequest = () => wait(3000);
+    await next();
+    etcd.onRequest = () => undefined;
+    assert.match(report(), /^comparing: +paused/m);
+    assert.match(
+      report(),
+      /^last result: +equal, .* at revision 10\npaused until: +1970-01-01T00:10:18Z/m,
+    );
+    store.currentRevision = etcd.response.currentRevision = 11;
+    await next();
+    assert.deepEqual([await next(), comparison.overdueMs], [[1, 0], ROUND_INTERVAL_MS]);
+    assert.deepEqual([await next({ afterMs: 600_000 }), comparison.overdueMs], [[2, 0], 0]);
+    assert.doesNotMatch(report(), /paus/);
+    etcd.activeSince = 1;
+    assert.match(report(), /^compared: +nothing: it is not connected/m);
   });
 
   for (const change of [{ hash: 8 }, { currentRevision: 9 }, { currentRevision: 11 }]) {

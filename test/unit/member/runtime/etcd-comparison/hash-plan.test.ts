@@ -102,7 +102,7 @@ describe('HashPlan', () => {
     assert.equal(plan.choose(store, true, 2 * WAIT), 5);
   });
 
-  it("scans take at most 1% of a peer's time, and a slow one leads to a long pause", () => {
+  it("scans take at most 1% of a peer's time, and the second slow one in a row leads to a long pause", () => {
     for (const [tookMs, requesters, pauseMs] of [
       [90, 1, 9000],
       [90, 3, 27_000],
@@ -111,8 +111,20 @@ describe('HashPlan', () => {
     ] as const) {
       const { plan, store } = planned(SMALL);
       plan.noteResponse(SCAN, { isStored: false, tookMs, requesters }, 0);
+      assert.equal(plan.pausedUntilMs, 100 * tookMs * requesters);
+      plan.noteResponse(SCAN, { isStored: false, tookMs, requesters }, 0);
       assert.equal(plan.choose(store, true, pauseMs - 1), undefined);
       assert.equal(plan.choose(store, true, pauseMs), SCAN);
     }
+  });
+
+  it('a slow stored hash pauses nothing, and a pause spares hashes that need no scan', () => {
+    const { plan, store, compact } = planned(SMALL);
+    plan.noteResponse(3, { isStored: true, tookMs: 3000, requesters: 1 }, 0);
+    assert.equal(plan.choose(store, true, 0), SCAN);
+    plan.noteResponse(SCAN, { isStored: false, tookMs: 3000, requesters: 1 }, 0);
+    compact(5, 0);
+    compact(7, MINUTE);
+    assert.equal(plan.choose(store, true, 2 * MINUTE), 5);
   });
 });

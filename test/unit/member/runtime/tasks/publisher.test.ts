@@ -7,10 +7,12 @@ import { ManualTime } from '../../../../support/peer/manual-time.ts';
 
 describe('publisher', () => {
   it('the leader has not decided the version of a new cluster yet -> a follower waits for it', async () => {
-    const cluster: { id: bigint; localId: bigint; version: string | undefined } = {
+    const cluster = {
       id: 0xcn,
       localId: 1n,
-      version: undefined,
+      hasJoined: true,
+      member: () => undefined,
+      version: undefined as string | undefined,
     };
     const member = {
       cluster,
@@ -18,7 +20,9 @@ describe('publisher', () => {
       propose: (_kind: string, _request: object, done: (outcome: object) => void) => done({}),
     } as unknown as MemberView;
     const logger = new RecordingLogger();
-    const publisher = new Publisher({ requestTimeoutMs: 7000 }, member, {
+    const attributes = { name: 'a', clientURLs: ['http://a:1', 'http://a:2'] };
+    const publisher = new Publisher({ requestTimeoutMs: 7000, attributes }, member, {
+      checkNewVoter: async () => undefined,
       scheduler: new ManualTime(),
       logger,
     });
@@ -26,7 +30,7 @@ describe('publisher', () => {
     void publisher.published.then(() => {
       mayServe = true;
     });
-    publisher.publish({ name: 'a', clientURLs: ['http://a:1', 'http://a:2'] });
+    publisher.start();
     publisher.versionSettled();
     await Promise.resolve();
     assert.equal(mayServe, false);

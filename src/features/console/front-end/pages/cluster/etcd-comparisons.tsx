@@ -26,8 +26,26 @@ export function EtcdComparisons({ cluster }: { cluster: Answered<'Members'> }) {
                   ? '–'
                   : t.comparedAt(ago(nowMs() - found.lastMs), found.lastRevision)}
               </dd>
+              {found.peers.map((peer) => (
+                <>
+                  <dt>{peer.name}</dt>
+                  <dd>
+                    <p>{t.comparisonMethods[peer.method] ?? peer.method}</p>
+                    {peer.lastMs > 0 && (
+                      <p>
+                        {t.comparisonResult(
+                          peer.isEqual,
+                          t.comparedAt(ago(nowMs() - peer.lastMs), peer.lastRevision),
+                        )}
+                      </p>
+                    )}
+                    {peer.pausedUntilMs > 0 && (
+                      <p class="box warn">{t.comparisonPaused(dateTime(peer.pausedUntilMs))}</p>
+                    )}
+                  </dd>
+                </>
+              ))}
             </dl>
-            {found.needsCompaction && <p class="box warn">{t.needsCompaction}</p>}
           </section>
         );
       })}

@@ -177,8 +177,18 @@ export const cluster = {
     `${count(equal)} equal, ${count(different)} different`,
   lastComparison: 'Last comparison',
   comparedAt: (age: string, revision: number) => `${age}, at revision ${count(revision)}`,
-  needsCompaction:
-    'Nothing is compared until the cluster is compacted, since a scan would delay writes at etcd.',
+  comparisonMethods: {
+    scans: 'The whole database is compared.',
+    compactions: 'The hash of each compaction is compared.',
+    'no compaction':
+      'Nothing is compared until the cluster is compacted, since a scan would delay writes at etcd.',
+    'old release': 'Nothing is compared: before 3.5.10, etcd stores no reliable hash.',
+    'not connected': 'Nothing is compared, since this member is not connected.',
+  } as Record<string, string>,
+  comparisonResult: (isEqual: boolean, when: string) =>
+    `${isEqual ? 'Equal' : 'Different'} ${when}`,
+  comparisonPaused: (time: string) =>
+    `Paused until ${time}, after a slow response. Only older compactions are compared.`,
   backups: 'Backups',
   noBackupUrl:
     'Continuous backup is not configured on this member.\nSet --backup-url for point-in-time restore.',

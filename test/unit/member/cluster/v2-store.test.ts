@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { utf8Bytes } from '../../../../src/base/utf8.ts';
+import { readV2Store } from '../../../../src/member/cluster/v2-store.ts';
 import { v2StoreJson } from '../../../../src/member/cluster/v2-store-json.ts';
-import { readV2Store } from '../../../../src/member/data-dir/v2-store.ts';
 
 const MEMBERSHIP = {
   members: [

@@ -1,14 +1,13 @@
 /**
- * Reads the v2-store document in a .snap file: who the members were at that point, and whether
- * clients had data in the v2 store. `cluster/v2-store-json.ts` writes such documents.
+ * Reads the v2-store document in a .snap file or snapshot message: who the members were at that point, and whether
+ * clients had data in the v2 store. `v2-store-json.ts` writes such documents.
  */
 import { EMPTY_BYTES } from '../../base/bytes.ts';
 import type { MemberId } from '../../base/ids.ts';
 import { utf8Text } from '../../base/utf8.ts';
-import type { StoreDocument } from '../../v2/index.ts';
-import type { ClusterMember } from '../cluster/member.ts';
-import { ServerError } from '../cluster/server-error.ts';
-import type { Membership } from '../cluster/stored-membership.ts';
+import type { ClusterMember } from './member.ts';
+import { ServerError } from './server-error.ts';
+import type { Membership } from './stored-membership.ts';
 
 export interface V2Store {
   readonly membership: Membership;
@@ -40,10 +39,10 @@ export function readV2Store(data: Uint8Array): V2Store {
 }
 
 /** The whole document. Throws SERVER_START_REFUSED if it is malformed. */
-export function documentOf(data: Uint8Array | undefined): StoreDocument {
+export function documentOf(data: Uint8Array | undefined): unknown {
   const document = parsed(utf8Text(data ?? EMPTY_BYTES) ?? '');
   nodeOf(fieldOf(document, 'Root'));
-  return document as StoreDocument;
+  return document;
 }
 
 /**
@@ -116,6 +115,6 @@ function parsed(json: string): unknown {
 }
 
 function malformed(cause?: unknown): ServerError {
-  const text = 'failed to read the cluster membership from the newest .snap file';
+  const text = 'failed to read the cluster membership from the v2 store of a raft snapshot';
   return new ServerError('SERVER_START_REFUSED', text, cause);
 }

@@ -1,0 +1,67 @@
+/**
+ * The hash that a learner gives to etcd's compaction check. That check counts learners in its quorum,
+ * and repeats until all members have responded, so silence changes its result. The learner's own hash
+ * could raise CORRUPT for the whole cluster. It therefore gives the hash of a majority of the voters,
+ * with which the check decides as it would without a learner.
+ */
+import type { Revision } from '../../../base/ids.ts';
+import type { ClusterMember } from '../../cluster/member.ts';
+import { firstResponse } from '../../data-dir/remote-cluster.ts';
+import type { PeerHash, RemoteHashes } from '../corruption/peer-hashes.ts';
+import type { MemberView } from '../member-view.ts';
+
+/** As many as etcd stores. */
+const HASHES_MAX = 10;
+
+type VotersHashMember = Pick<MemberView, 'store' | 'cluster' | 'raft' | 'conditions'>;
+
+export class VotersHash {
+  readonly #member: VotersHashMember;
+  readonly #remote: RemoteHashes;
+  /** The voters are asked once for each revision, since one that has restarted scans its keys. */
+  readonly #known = new Map<Revision, Promise<PeerHash | undefined>>();
+
+  constructor(member: VotersHashMember, remote: RemoteHashes) {
+    this.#member = member;
+    this.#remote = remote;
+  }
+
+  /** Undefined unless `revision` is that of a compaction, and a majority has stored one hash for it. */
+  at(revision: Revision): Promise<PeerHash | undefined> | undefined {
+    const { compactRevision, compactionHashes } = this.#member.store;
+    const own = compactionHashes.find((hash) => hash.revision === revision);
+    if (revision <= 0 || (own === undefined && revision !== compactRevision)) return undefined;
+    const found = this.#known.get(revision) ?? this.#find(revision, own?.hash);
+    this.#known.set(revision, found);
+    if (this.#known.size > HASHES_MAX) this.#known.delete(Math.min(...this.#known.keys()));
+    return found;
+  }
+
+  async #find(revision: Revision, ownHash: number | undefined): Promise<PeerHash | undefined> {
+    const { cluster, raft, conditions } = this.#member;
+    const voters = cluster.members.filter(({ isLearner }) => !isLearner);
+    const [leader, followers] = [
+      cluster.member(raft.leader),
+      voters.filter(({ id }) => id !== raft.leader),
+    ];
+    // The leader checks only hashes that it has stored, so this request costs it nothing.
+    const first = leader && (await this.#stored(leader, revision));
+    if (first !== undefined && first.hash === ownHash && conditions.comparison === undefined)
+      return first;
+    const all = [
+      first,
+      ...(await Promise.all(followers.map((one) => this.#stored(one, revision)))),
+    ];
+    const votes = ({ hash, compactRevision }: PeerHash): number =>
+      all.filter((other) => other?.hash === hash && other.compactRevision === compactRevision)
+        .length;
+    return all.find((hash) => hash !== undefined && votes(hash) > voters.length / 2);
+  }
+
+  async #stored({ peerURLs }: ClusterMember, revision: Revision): Promise<PeerHash | undefined> {
+    const request = { cluster: this.#member.cluster.id, revision };
+    const hash = await firstResponse(peerURLs, (url) => this.#remote.hashAt(url, request));
+    // A compaction's hash has the previous compact revision; a scan has the current one.
+    return hash !== undefined && hash.compactRevision < revision ? hash : undefined;
+  }
+}

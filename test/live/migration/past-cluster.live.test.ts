@@ -1,0 +1,264 @@
+/** The trial, the migration and the rollback, on clusters that old releases have changed. */
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { describe, it, type TestContext } from 'node:test';
+import { Bucket } from '../../../src/base/ports/backend.ts';
+import { utf8Bytes } from '../../../src/base/utf8.ts';
+import { memberJson } from '../../../src/member/cluster/member.ts';
+import { storedMembership } from '../../../src/member/cluster/stored-membership.ts';
+import { changeRows } from '../../support/faults/altered-state.ts';
+import { page } from '../../support/learner-trial.ts';
+import { untilLogged } from '../../support/member-log.ts';
+import { type Host, launchAll, newHost, oldEtcdsSkipReason } from '../../support/past-cluster.ts';
+import { until } from '../../support/until.ts';
+
+const ROOT = '--user=root:pw';
+const V2 = '--enable-v2';
+const EXISTING = '--initial-cluster-state=existing';
+const TRIAL = '--max-cluster-version=3.5';
+const LENIENT = /with auth enabled, .*\(etcd 3\.5\.16\).*upgrade etcd to at least 3\.5\.30/s;
+
+const hostsOf = (t: TestContext, ...names: string[]) =>
+  Promise.all(names.map((name) => newHost(t, name)));
+const v2Key = (host: Host, init?: RequestInit) =>
+  fetch(`http://${host.running.endpoint}/v2/keys/old${init ? '?value=v2' : ''}`, init);
+
+async function addRoot(host: Host): Promise<void> {
+  await host.ctl('user', 'add', 'root:pw');
+  await host.ctl('user', 'grant-role', 'root', 'root');
+}
+
+/**
+ * Begun on 3.4, grown, shrunk, restored with the first flags, upgraded to 3.5.16, and updated. The
+ * database then lists c as removed, has a row for d, which is gone, and lacks b's second URL.
+ */
+async function clusterWithPast(t: TestContext) {
+  const [a, b, c, d] = (await hostsOf(t, 'a', 'b', 'c', 'd')) as [Host, Host, Host, Host];
+  const hosts = [a, b, c];
+  await launchAll('3.4', hosts);
+  await a.ctl('member', 'add', 'd', `--peer-urls=${d.peerUrl}`);
+  await (await d.launch('3.4', [...hosts, d], EXISTING)).untilServing();
+  await c.running.stop();
+  await a.ctl('put', 'key', 'from 3.4');
+  await a.ctl('member', 'remove', await a.idOf(c));
+  await addRoot(a);
+  await a.ctl('auth', 'enable');
+  const snapshot = join(d.folder, 'saved.db');
+  await a.ctl(ROOT, 'snapshot', 'save', snapshot);
+  for (const host of [...hosts, d]) await host.running.kill();
+  for (const host of hosts) await host.restore(snapshot, hosts);
+  await launchAll('3.4', hosts, V2);
+  assert.equal((await v2Key(a, { method: 'PUT' })).status, 201);
+  await launchAll('3.5.16', hosts, V2);
+  const urls = `--peer-urls=${b.peerUrl},http://localhost:${b.peerPort}`;
+  await a.ctl(ROOT, 'member', 'update', await a.idOf(b), urls);
+  return { a, b, c, hosts };
+}
+
+async function untilSameMembers(...hosts: Host[]): Promise<void> {
+  await until('equal member lists', async () => {
+    const lists = await Promise.all(
+      hosts.map(async (host) => JSON.stringify(await host.members())),
+    );
+    return new Set(lists).size === 1;
+  });
+}
+
+describe('clusters with a past', { skip: oldEtcdsSkipReason(), concurrency: 2 }, () => {
+  it('a restored and upgraded cluster: the trial, the migration and the rollback', async (t) => {
+    const { a, b, c, hosts } = await clusterWithPast(t);
+    const trial = await newHost(t, 'trial');
+    await a.ctl(ROOT, 'member', 'add', 'trial', '--learner', `--peer-urls=${trial.peerUrl}`);
+    const initial = `--initial-cluster=${[...hosts, trial].map((one) => `${one.name}=${one.peerUrl}`)},b=http://localhost:${b.peerPort}`;
+    const learner = await trial.launch(
+      'etcd-ts',
+      [],
+      initial,
+      EXISTING,
+      TRIAL,
+      '--advertise-client-urls=none',
+    );
+    await untilLogged(learner, LENIENT);
+    await until('a comparison with both followers', async () =>
+      /2 equal, 0 different/.test(await page(learner, '/trial')),
+    );
+    await untilSameMembers(a, trial);
+    assert.doesNotMatch(learner.log, /corrected the stored member list/);
+    const health = await a.ctl(ROOT, 'endpoint', 'health', '--cluster', '--write-out=json');
+    assert.equal(
+      new Set(JSON.parse(health).map((row: { endpoint: string }) => row.endpoint)).size,
+      3,
+    );
+    assert.equal(JSON.parse(health).length, 3);
+    await a.ctl(ROOT, 'member', 'remove', await a.idOf(trial));
+    await learner.exited;
+
+    const refused = await c.launch('etcd-ts', hosts, V2, TRIAL);
+    assert.equal(await refused.exited, 1);
+    assert.match(refused.log, LENIENT);
+    await launchAll('3.5', hosts, V2);
+    for (const program of ['etcd-ts', '3.5'] as const) {
+      for (const host of hosts) {
+        const flags = program === 'etcd-ts' ? [V2, TRIAL] : [V2];
+        await (await host.launch(program, hosts, ...flags)).untilServing();
+        await host.ctl(ROOT, 'put', `${program}/${host.name}`, 'v');
+        await untilSameMembers(...hosts);
+      }
+      assert.equal((await a.members()).find(({ name }) => name === 'b')?.peerURLs.length, 2);
+      if (program === 'etcd-ts') await until('the v2 key', async () => (await v2Key(c)).ok);
+    }
+    for (const host of hosts) {
+      assert.match(await host.ctl(ROOT, 'get', 'key'), /from 3\.4/);
+      for (const prefix of ['etcd-ts/', '3.5/'])
+        assert.equal(
+          (await host.ctl(ROOT, 'get', prefix, '--prefix', '--keys-only')).match(/\//g)?.length,
+          3,
+        );
+    }
+  });
+
+  it('PEERS-I1: a quiet cluster that once ran 3.4: a member joins, and auth waits for an upgrade', async (t) => {
+    const [a, b, own, late] = (await hostsOf(t, 'a', 'b', 'own', 'late')) as [
+      Host,
+      Host,
+      Host,
+      Host,
+    ];
+    await launchAll('3.4', [a, b]);
+    await a.ctl('put', 'key', 'from 3.4');
+    await launchAll('3.5.16', [a, b]);
+    await a.ctl('member', 'add', 'own', '--learner', `--peer-urls=${own.peerUrl}`);
+    const flags = [EXISTING, TRIAL];
+    const member = await own.launch(
+      'etcd-ts',
+      [a, b, own],
+      ...flags,
+      '--advertise-client-urls=none',
+    );
+    await untilLogged(member, 'ready to serve client requests');
+    assert.match(member.log, /"from":"3\.4","to":"3\.5"/);
+    const clientUrls = async () =>
+      (await a.members()).find(({ name }) => name === 'own')?.clientURLs;
+    assert.equal(await clientUrls(), undefined);
+    await a.ctl('member', 'promote', await a.idOf(own));
+    await until(
+      "the voter's client URL",
+      async () => (await clientUrls())?.[0] === `http://${member.endpoint}`,
+    );
+    assert.match(await own.ctl('get', 'key'), /from 3\.4/);
+
+    await addRoot(own);
+    const rejected = await own.tryCtl('auth', 'enable');
+    assert.equal(rejected.code, 1);
+    assert.match(rejected.output, LENIENT);
+    await a.ctl('auth', 'enable');
+    await member.stop();
+    await member.restart();
+    await untilLogged(member, LENIENT);
+
+    await a.ctl(ROOT, 'member', 'add', 'late', `--peer-urls=${late.peerUrl}`);
+    const all = [a, b, own, late];
+    for (const start of ['first', 'second']) {
+      const refused = await late.launch('etcd-ts', all, ...flags);
+      assert.equal(await refused.exited, 1, start);
+      assert.match(refused.log, LENIENT);
+    }
+    for (const host of [a, b]) await (await host.launch('3.5', all)).untilServing();
+    await (await late.launch('etcd-ts', all, ...flags)).untilServing();
+    assert.match(await late.ctl(ROOT, 'get', 'key'), /from 3\.4/);
+  });
+
+  it('3.5.16 has promoted, updated and removed members -> a takeover and a new member have its list', async (t) => {
+    const [a, b, gone, own] = (await hostsOf(t, 'a', 'b', 'gone', 'own')) as [
+      Host,
+      Host,
+      Host,
+      Host,
+    ];
+    await launchAll('3.5.16', [a]);
+    await a.ctl('member', 'add', 'b', '--learner', `--peer-urls=${b.peerUrl}`);
+    await b.launch('3.5.16', [a, b], EXISTING);
+    await until(
+      'the promotion',
+      async () => (await a.tryCtl('member', 'promote', await a.idOf(b))).code === 0,
+    );
+    await a.ctl('member', 'add', 'gone', '--learner', `--peer-urls=${gone.peerUrl}`);
+    const id = await a.idOf(gone);
+    await a.ctl('member', 'update', id, '--peer-urls=http://127.0.0.1:1');
+    await a.ctl('member', 'remove', id);
+    assert.match(
+      (await a.tryCtl('member', 'update', id, `--peer-urls=${gone.peerUrl}`)).output,
+      /not found|removed/,
+    );
+    await a.ctl('member', 'add', 'own', '--learner', `--peer-urls=${own.peerUrl}`);
+    await untilLogged(
+      await own.launch('etcd-ts', [a, b, own], EXISTING),
+      'ready to serve client requests',
+    );
+    await untilSameMembers(a, own);
+    await b.running.kill();
+    await (await b.launch('etcd-ts', [a, b])).untilServing();
+    await untilSameMembers(a, b, own);
+    await (await a.launch('etcd-ts', [a])).untilServing();
+    await until('version 3.7', async () =>
+      /"etcdcluster":"3\.7/.test(await page(own.running, '/version')),
+    );
+    await until(
+      'the promotion',
+      async () => (await a.tryCtl('member', 'promote', await a.idOf(own))).code === 0,
+    );
+
+    // A member that has missed a change does not list the members without it.
+    const lagging = (await own.ctl('endpoint', 'status')).includes(', true, false,') ? b : own;
+    lagging.running.signal('SIGSTOP');
+    await a.ctl('member', 'add', 'late', '--learner', `--peer-urls=${gone.peerUrl}`);
+    const listing = lagging.ctl('member', 'list');
+    lagging.running.signal('SIGCONT');
+    assert.equal((await listing).trim().split('\n').length, 4);
+  });
+
+  it('PEERS-I3: stale rows that a member has stored -> corrected at its start, and no etcd member exits', async (t) => {
+    const [a, b, own] = (await hostsOf(t, 'a', 'b', 'own')) as [Host, Host, Host];
+    await launchAll('3.5', [a, b]);
+    await a.ctl('member', 'add', 'own', '--learner', `--peer-urls=${own.peerUrl}`);
+    const member = await own.launch(
+      'etcd-ts',
+      [a, b, own],
+      EXISTING,
+      TRIAL,
+      '--write-db-at-stop-timeout=0',
+    );
+    await untilLogged(member, 'ready to serve client requests');
+    await member.stop();
+    const [leader, follower] = (await a.ctl('endpoint', 'status')).includes(', true, false,')
+      ? [a, b]
+      : [b, a];
+    const id = await a.idOf(follower);
+    await changeRows(member.dataDir, (buffer) => {
+      const stale = {
+        id: BigInt(`0x${id}`),
+        peerURLs: ['http://127.0.0.1:1'],
+        isLearner: false,
+        name: '',
+        clientURLs: [],
+      };
+      buffer.put(Bucket.members, utf8Bytes(id), utf8Bytes(memberJson(stale)));
+      buffer.put(Bucket.membersRemoved, utf8Bytes(id), utf8Bytes('removed'));
+    });
+    member.spawn();
+    await untilLogged(member, 'corrected the stored member list');
+    await untilSameMembers(leader, own);
+    await follower.ctl('put', 'still', 'serves');
+    await until('a comparison with the follower', async () =>
+      / [1-9]\d* equal/.test(await page(member, '/trial')),
+    );
+    await member.stop();
+    await changeRows(member.dataDir, async (_, backend) => {
+      const { members, removed } = await storedMembership(backend);
+      assert.deepEqual(
+        [members.flatMap(({ peerURLs }) => peerURLs).includes(follower.peerUrl), removed],
+        [true, []],
+      );
+    });
+  });
+});
