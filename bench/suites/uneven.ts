@@ -1,55 +1,95 @@
-/** `npm run bench -- uneven`: the server's CPU time for uneven requests, at 1 and 10 times their size. */
-import { chosen, parseSuiteOptions } from '../run/chosen.ts';
-import { startServer } from '../run/servers.ts';
-import { auth, leases, locks, watches } from '../uneven/coordination.ts';
+/** `npm run bench -- uneven`: the CPU time of uneven requests, at 1 and 10 times their size. All servers run at once, and take short turns. */
+import type { LiveCluster } from '../../test/support/live-cluster.ts';
+import { chosen, parseSuiteOptions, positive } from '../run/chosen.ts';
+import { launchCluster } from '../run/launch-cluster.ts';
+import { tableText } from '../run/table.ts';
+import { auth, leases, locks, singleWatchers, watches } from '../uneven/coordination.ts';
 import { hotKey, randomKeys, skewedValues } from '../uneven/keys.ts';
+import { keysOf200, keysOf8000 } from '../uneven/long-keys.ts';
 import { Trial } from '../uneven/trial.ts';
+import { Turns } from '../uneven/turns.ts';
 
-const SCENARIOS = { randomKeys, skewedValues, hotKey, leases, watches, locks, auth };
-const SERVER = {
-  members: 1,
-  flags: ['--bcrypt-cost=4'],
-  tls: false,
-  hasAuth: false,
-  valueBytes: 0,
+const SCENARIOS = {
+  randomKeys,
+  skewedValues,
+  hotKey,
+  keysOf200,
+  keysOf8000,
+  leases,
+  watches,
+  singleWatchers,
+  locks,
+  auth,
 };
+type Scenario = keyof typeof SCENARIOS;
+
+const FLAGS = ['--bcrypt-cost=4', '--quota-backend-bytes=8589934592'];
+const TITLE_WIDTH = 50;
 
 const OPTIONS = {
   scenarios: { type: 'string', default: Object.keys(SCENARIOS).join() },
   servers: { type: 'string', default: 'etcd,etcd-ts' },
   scales: { type: 'string', default: '1,10' },
+  members: { type: 'string', default: '1' },
+  rounds: { type: 'string', default: '1' },
 } as const;
-
-function printRow(name: string, cells: readonly string[]): void {
-  console.log(name.padEnd(60) + cells.map((cell) => cell.padStart(13)).join(''));
-}
 
 export async function run(args: readonly string[]): Promise<void> {
   const values = parseSuiteOptions(args, OPTIONS);
-  const runs = chosen(values.servers, ['etcd', 'etcd-ts']).flatMap((kind) =>
-    chosen(values.scales, ['1', '10', '100']).map((scale) => ({ kind, scale })),
-  );
-  printRow(
-    'CPU time in ms',
-    runs.map(({ kind, scale }) => `${kind} ${scale}x`),
-  );
-  for (const name of chosen(
-    values.scenarios,
-    Object.keys(SCENARIOS) as (keyof typeof SCENARIOS)[],
-  )) {
-    const rows = new Map<string, string[]>();
-    for (const { kind, scale } of runs) {
-      const server = await startServer(kind, SERVER);
-      const trial = new Trial(server);
-      try {
-        await SCENARIOS[name](trial, Number(scale));
-      } finally {
-        trial.close();
-        await server.dispose();
-      }
-      for (const [step, ms] of trial.cpuMs)
-        rows.set(step, [...(rows.get(step) ?? []), ms.toFixed(0)]);
+  const servers = values.servers.split(',');
+  const scales = chosen(values.scales, ['1', '10', '100']);
+  const members = positive(values.members);
+  const count = positive(values.rounds);
+  for (const name of chosen(values.scenarios, Object.keys(SCENARIOS) as Scenario[])) {
+    for (const scale of scales) {
+      const rounds: Trial['results'][][] = [];
+      while (rounds.length < count)
+        rounds.push(
+          await runRound(servers, members, (trial) => SCENARIOS[name](trial, Number(scale))),
+        );
+      const columns = servers.map((server, at) => ({
+        server,
+        version: undefined,
+        rounds: rounds.flatMap((round) => round[at] ?? []),
+      }));
+      const figures = [...(rounds[0]?.[0]?.keys() ?? [])].map((step) => ({
+        title: step.padEnd(TITLE_WIDTH),
+        digits: 0,
+        of: (results: Trial['results']) => results.get(step),
+      }));
+      const title = `${name} at ${scale}x: CPU time in ms`.padEnd(TITLE_WIDTH);
+      console.log(`${tableText(title, columns, figures)}\n`);
     }
-    for (const [step, cells] of rows) printRow(`${name}: ${step}`, cells);
+  }
+}
+
+/** Runs a scenario on a new cluster of each server. Calls go to a follower, if there is one. */
+async function runRound(
+  servers: readonly string[],
+  members: number,
+  scenario: (trial: Trial) => Promise<void>,
+): Promise<Trial['results'][]> {
+  const turns = new Turns(servers.length);
+  const clusters: LiveCluster[] = [];
+  const trials: Trial[] = [];
+  try {
+    for (const [server = '', ...flags] of servers.map((text) => text.split(' '))) {
+      const cluster = await launchCluster(server, { members, flags: [...FLAGS, ...flags] });
+      clusters.push(cluster);
+      const leader = await cluster.leader();
+      const target = cluster.members.find((member) => member !== leader) ?? leader;
+      trials.push(
+        new Trial(
+          target,
+          cluster.members.map(({ pid }) => pid),
+          turns,
+        ),
+      );
+    }
+    await Promise.all(trials.map(scenario));
+    return trials.map(({ results }) => results);
+  } finally {
+    for (const trial of trials) trial.close();
+    await Promise.all(clusters.map((cluster) => cluster.dispose()));
   }
 }

@@ -38,6 +38,19 @@ export async function leases(trial: Trial, scale: number): Promise<void> {
     for (let at = 0; at < 2 * count; at++) stream.send({ ID: id(trial.below(2 * count)) });
     return trial.until(() => waiting === 0);
   });
+  let renewed = 0;
+  const renewals = trial.open(LeaseKeepAlive, () => renewed++);
+  await trial.step('keep-alives of all leases', 1, async () => {
+    await renewals.sendEach(count, (at) => ({ ID: id(at) }));
+    await trial.until(() => renewed === count);
+  });
+  await trial.step('keep-alives, each on its own stream', count / 3, (at) =>
+    call(LeaseKeepAlive, { ID: id(at) }),
+  );
+  await trial.step('keys of the largest lease', 20, () =>
+    call(LeaseTimeToLive, { ID: id(0), keys: true }),
+  );
+  await trial.step('TTL', count, (at) => call(LeaseTimeToLive, { ID: id(at) }));
   await trial.step('TTL with keys', 200, (at) =>
     call(LeaseTimeToLive, { ID: id(at % 10), keys: true }),
   );
@@ -93,6 +106,55 @@ export async function watches(trial: Trial, scale: number): Promise<void> {
   await trial.step('abandon the rest', 1, () => {
     stream.cancel();
     return trial.call(Put, { key: keyOf(0) });
+  });
+}
+
+export async function singleWatchers(trial: Trial, scale: number): Promise<void> {
+  const count = 3000 * scale;
+  const seen = { created: 0, canceled: 0, events: 0 };
+  const stream = trial.open(WatchService.methods.Watch, ({ created, canceled, events }) => {
+    if (created) seen.created++;
+    else if (canceled) seen.canceled++;
+    seen.events += events.length;
+  });
+  const put = (): Promise<unknown> => trial.call(Put, { key: keyOf(trial.below(count)) });
+  const putOneByOne = async (): Promise<void> => {
+    for (let at = 0; at < 1000; at++) await put();
+  };
+  await trial.step('first puts of 100 callers', 5000, put);
+  await trial.step('1,000 puts of one caller, without watchers', 1, putOneByOne);
+  await trial.stepBesidePuts('create', async () => {
+    await stream.sendEach(count, (at) => ({
+      createRequest: WatchCreateRequest.create({ key: keyOf(at) }),
+    }));
+    await trial.until(() => seen.created === count);
+  });
+  await trial.step('1,000 puts of one caller', 1, putOneByOne);
+  await trial.step('puts of 100 callers', 5000, put);
+  await trial.until(() => seen.events === 6000);
+  await trial.stepBesidePuts('cancel', async () => {
+    await stream.sendEach(count, (at) => ({ cancelRequest: { watchId: BigInt(at) } }));
+    await trial.until(() => seen.canceled === count);
+  });
+  await trial.stepBesidePuts('create at the first revision', async () => {
+    await stream.sendEach(count, (at) => ({
+      createRequest: WatchCreateRequest.create({ key: keyOf(at), startRevision: 1 }),
+    }));
+    await trial.until(() => seen.created === 2 * count && seen.events === 6000 + 12_000);
+  });
+  stream.cancel();
+  const streams: { cancel(): void }[] = [];
+  const watch = (at: number): Promise<unknown> =>
+    new Promise((resolve) => {
+      const own = trial.open(WatchService.methods.Watch, resolve);
+      own.send({ createRequest: WatchCreateRequest.create({ key: keyOf(at) }) });
+      streams.push(own);
+    });
+  await trial.stepBesidePuts('create, a stream each', () => times(count, watch));
+  await trial.step('1,000 puts of one caller, a stream each', 1, putOneByOne);
+  await trial.stepBesidePuts('close the streams', async () => {
+    for (const own of streams) own.cancel();
+    await put();
   });
 }
 

@@ -1,19 +1,27 @@
 /** One scenario on one server: its clients, its random numbers, and the CPU time of its steps. */
-import { setTimeout as pause } from 'node:timers/promises';
+import { setImmediate as nextTurn, setTimeout as pause } from 'node:timers/promises';
 import { KVService, type MethodDescriptor, PutRequest, RequestOp } from '../../src/pb/index.ts';
 import { Session, type SessionOptions } from '../../src/server/client/session.ts';
+import type { MemberProcess } from '../../test/support/processes.ts';
 import { BenchError } from '../bench-error.ts';
-import { startCpuMeter } from '../run/cpu-meter.ts';
-import type { Server } from '../run/servers.ts';
+import { cpuUs, threadRunNs } from '../run/process-metrics.ts';
+import type { Turns } from './turns.ts';
 
 const IN_FLIGHT = 100;
 const TXN_PUTS = 100;
 const TIMEOUT_MS = 300_000;
 /** Includes the backend commit that follows a step. */
 const SETTLE_MS = 120;
+/** A step has up to this many turns, each with at least `IN_FLIGHT` calls. */
+const TURNS_MAX = 5;
+const PROBE_INTERVAL_MS = 5;
+/** How much `cpuUs` can overstate a difference: user and system time are each rounded to 10 ms. */
+const TICK_ERROR_MS = 20;
 
 export interface Stream<Request> {
   send(request: Partial<Request>): void;
+  /** Sends `count` requests without waiting for responses, but lets this process do other work. */
+  sendEach(count: number, request: (at: number) => Partial<Request>): Promise<void>;
   halfClose(): void;
   cancel(): void;
 }
@@ -38,25 +46,41 @@ export async function times(
   await Promise.all(Array.from({ length: IN_FLIGHT }, work));
 }
 
+/** Returns a function that reads the CPU time since this call, in ms. */
+function startMeter(pid: number): () => number {
+  const [threads, totalUs] = [threadRunNs(pid), cpuUs(pid)];
+  return () => {
+    let runNs = 0;
+    for (const [id, ns] of threadRunNs(pid)) runNs += ns - (threads.get(id) ?? 0);
+    // Only the coarse total includes the threads that have exited.
+    return Math.max(runNs / 1e6, (cpuUs(pid) - totalUs) / 1000 - TICK_ERROR_MS);
+  };
+}
+
 export class Trial {
-  readonly cpuMs: Map<string, number> = new Map();
+  /** Milliseconds, by the name of the step. */
+  readonly results: Map<string, number> = new Map();
   readonly call: Session['call'];
-  readonly #server: Server;
+  readonly #member: MemberProcess;
+  readonly #pids: readonly number[];
+  readonly #turns: Turns;
   readonly #sessions: Session[] = [];
   readonly #anonymous: Session;
   #seed = 1;
   #streamFailure: string | undefined;
 
-  constructor(server: Server) {
-    this.#server = server;
+  /** Calls go to `member`. The CPU time is that of all `pids`. */
+  constructor(member: MemberProcess, pids: readonly number[], turns: Turns) {
+    this.#member = member;
+    this.#pids = pids;
+    this.#turns = turns;
     this.#anonymous = this.connect(undefined);
     this.call = this.#anonymous.call.bind(this.#anonymous);
   }
 
   connect(user: SessionOptions['user']): Session {
-    const endpoints = this.#server.endpoints.map(({ host, port }) => `${host}:${port}`);
     const session = new Session({
-      endpoints,
+      endpoints: [this.#member.endpoint],
       user,
       dialTimeoutMs: TIMEOUT_MS,
       timeoutMs: TIMEOUT_MS,
@@ -76,11 +100,42 @@ export class Trial {
     return Math.min(most, Math.floor((least * 1e6) / (1 + this.below(1e6))));
   }
 
+  /** Measures `count` actions, from this server's first turn to its last. Every server must take the same steps. */
   async step(name: string, count: number, action: (at: number) => Promise<unknown>): Promise<void> {
-    const used = startCpuMeter(this.#server.pids);
-    await times(count, action);
-    await pause(SETTLE_MS);
-    this.cpuMs.set(name, (used().memberUs[0] ?? 0) / 1000);
+    const share = Math.max(IN_FLIGHT, Math.ceil(count / TURNS_MAX));
+    let meters: (() => number)[] | undefined;
+    for (let from = 0; from < count; from += share) {
+      await this.#turns.take(async () => {
+        meters ??= this.#pids.map(startMeter);
+        await times(Math.min(share, count - from), (at) => action(from + at));
+        if (from + share < count) return;
+        await pause(SETTLE_MS);
+        this.results.set(
+          name,
+          meters.reduce((sum, usedMs) => sum + usedMs(), 0),
+        );
+      });
+    }
+  }
+
+  /** A step of one action, beside the puts of another client. Also records the slowest put. */
+  async stepBesidePuts(name: string, action: () => Promise<unknown>): Promise<void> {
+    const other = this.connect(undefined);
+    const put = (): Promise<unknown> => other.call(KVService.methods.Put, { key: keyOf(-1) });
+    const probe = { isDone: false, slowestMs: 0 };
+    const putUntilDone = async (): Promise<void> => {
+      while (!probe.isDone) {
+        const startMs = performance.now();
+        await put();
+        probe.slowestMs = Math.max(probe.slowestMs, performance.now() - startMs);
+        await pause(PROBE_INTERVAL_MS);
+      }
+    };
+    await put();
+    await this.step(name, 1, () =>
+      Promise.all([putUntilDone(), action().finally(() => (probe.isDone = true))]),
+    );
+    this.results.set(`${name}: slowest put, elapsed`, probe.slowestMs);
   }
 
   /** Makes `count` puts, a multiple of 100, in transactions. */
@@ -104,8 +159,16 @@ export class Trial {
         this.#streamFailure ??= failure?.message;
       },
     });
+    const send = (fields: Partial<Request>): void =>
+      void call.send(request.encode(request.create(fields)));
     return {
-      send: (fields) => void call.send(request.encode(request.create(fields))),
+      send,
+      async sendEach(count, fields) {
+        for (let at = 0; at < count; at++) {
+          send(fields(at));
+          if (at % IN_FLIGHT === 0) await nextTurn();
+        }
+      },
       halfClose: () => call.halfClose(),
       cancel: () => call.cancel(),
     };
@@ -116,7 +179,7 @@ export class Trial {
     while (!(await isDone())) {
       const failure = performance.now() > deadlineMs ? 'timeout' : this.#streamFailure;
       if (failure !== undefined) throw new BenchError('BENCH_STATUS', failure);
-      await pause(100);
+      await pause(20);
     }
   }
 
