@@ -10,6 +10,7 @@
  * Entry layout, in units of 8 bytes: owner (u32), length (u32), the bytes, padding.
  */
 import { assert, defined } from './assert.ts';
+import { matchLength } from './bytes.ts';
 import { LastingBuffer } from './owned-bytes.ts';
 
 /** An entry's 32-bit address: the slab number, then the offset in units. Changes on a move. */
@@ -227,36 +228,27 @@ export class ByteSlabs {
     const slab = this.#slabOf(ref);
     const at = this.#offset(ref) + HEADER_BYTES;
     if (slab.words[(at >>> 2) - 1] !== key.length) return false;
-    const { bytes } = slab;
-    // Compare backwards: similar keys share a prefix and differ at the end.
-    for (let i = key.length - 1; i >= 0; i--) if (bytes[at + i] !== key[i]) return false;
-    return true;
+    return matchLength(slab.bytes, at, key, 0, key.length) === key.length;
   }
 
   /** Compares the entry with `key`, skipping the first `from` bytes, which must be equal. */
   compare(ref: SlabRef, key: Uint8Array, from: number): number {
-    const slab = this.#slabOf(ref);
-    const at = this.#offset(ref) + HEADER_BYTES;
-    const length = slab.words[(at >>> 2) - 1] as number;
-    const bytes = slab.bytes;
-    const end = length < key.length ? length : key.length;
-    for (let i = from; i < end; i++) {
-      const difference = (bytes[at + i] as number) - (key[i] as number);
-      if (difference !== 0) return difference;
-    }
-    return length - key.length;
+    const length = this.length(ref);
+    return this.#order(ref, key, from, Math.min(length, key.length)) || length - key.length;
   }
 
   /** Compares the first `prefix` bytes of the entry and `key`. The entry must be that long. */
   comparePrefix(ref: SlabRef, key: Uint8Array, prefix: number): number {
-    const bytes = this.#slabOf(ref).bytes;
-    const at = this.#offset(ref) + HEADER_BYTES;
-    const end = prefix < key.length ? prefix : key.length;
-    for (let i = 0; i < end; i++) {
-      const difference = (bytes[at + i] as number) - (key[i] as number);
-      if (difference !== 0) return difference;
-    }
-    return prefix - end;
+    const end = Math.min(prefix, key.length);
+    return this.#order(ref, key, 0, end) || prefix - end;
+  }
+
+  /** Compares the bytes [from, end) of the entry and `key`. */
+  #order(ref: SlabRef, key: Uint8Array, from: number, end: number): number {
+    const { bytes } = this.#slabOf(ref);
+    const start = this.#offset(ref) + HEADER_BYTES;
+    const at = from + matchLength(bytes, start + from, key, from, end - from);
+    return at < end ? (bytes[start + at] as number) - (key[at] as number) : 0;
   }
 
   /** The entry's byte at `offset`; -1 after its end. */
@@ -270,14 +262,10 @@ export class ByteSlabs {
 
   /** The common prefix length of two entries, capped at `max`. The first `min` bytes match. */
   commonPrefix(a: SlabRef, b: SlabRef, min = 0, max: number = this.length(a)): number {
-    const aBytes = this.#slabOf(a).bytes;
-    const bBytes = this.#slabOf(b).bytes;
-    const aAt = this.#offset(a) + HEADER_BYTES;
-    const bAt = this.#offset(b) + HEADER_BYTES;
-    const end = Math.min(max, this.length(a), this.length(b));
-    let shared = min;
-    while (shared < end && aBytes[aAt + shared] === bBytes[bAt + shared]) shared++;
-    return shared;
+    const aAt = this.#offset(a) + HEADER_BYTES + min;
+    const bAt = this.#offset(b) + HEADER_BYTES + min;
+    const length = Math.min(max, this.length(a), this.length(b)) - min;
+    return min + matchLength(this.#slabOf(a).bytes, aAt, this.#slabOf(b).bytes, bAt, length);
   }
 
   /** Reads a big-endian u32 at `from`, zero-padded past the end of the entry. */

@@ -1,23 +1,59 @@
 /** Operations on byte strings. The deterministic core uses `Uint8Array`, never Node's `Buffer`. */
+import { utf8Decoder, utf16Decoder } from './built-ins.ts';
 import { highHalf, lowHalf } from './halves.ts';
 
 /** The empty byte string, shared. */
 export const EMPTY_BYTES: Uint8Array = new Uint8Array(0);
 
+/** From this length on, comparing words repays the two views that it needs. */
+const WORDWISE_BYTES_MIN = 256;
+/** From this length on, a decoder is faster than `String.fromCharCode`. */
+const DECODED_BYTES_MIN = 96;
+const ASCII_SAMPLES = 8;
+
+/** The number of equal bytes from `a[aAt]` and `b[bAt]` on, up to `length`. */
+// oxlint-disable-next-line max-params -- views of the two ranges would cost more than a short comparison
+export function matchLength(
+  a: Uint8Array,
+  aAt: number,
+  b: Uint8Array,
+  bAt: number,
+  length: number,
+): number {
+  let equal = 0;
+  if (length >= WORDWISE_BYTES_MIN && a[aAt] === b[bAt])
+    equal = equalWordBytes(viewOf(a, aAt), viewOf(b, bAt), length);
+  while (equal < length && a[aAt + equal] === b[bAt + equal]) equal++;
+  return equal;
+}
+
+function viewOf(bytes: Uint8Array, start: number): DataView {
+  return new DataView(bytes.buffer, bytes.byteOffset + start, bytes.length - start);
+}
+
+/** The length of the common prefix within `length` bytes, rounded down to 16. */
+function equalWordBytes(a: DataView, b: DataView, length: number): number {
+  let at = 0;
+  for (; at + 16 <= length; at += 16) {
+    const difference =
+      (a.getInt32(at, true) ^ b.getInt32(at, true)) |
+      (a.getInt32(at + 4, true) ^ b.getInt32(at + 4, true)) |
+      (a.getInt32(at + 8, true) ^ b.getInt32(at + 8, true)) |
+      (a.getInt32(at + 12, true) ^ b.getInt32(at + 12, true));
+    if (difference !== 0) break;
+  }
+  return at;
+}
+
 /** Lexical order of unsigned bytes; negative, zero or positive like a sort comparator. */
 export function compareBytes(a: Uint8Array, b: Uint8Array): number {
   const shared = a.length < b.length ? a.length : b.length;
-  for (let i = 0; i < shared; i++) {
-    const difference = (a[i] as number) - (b[i] as number);
-    if (difference !== 0) return difference;
-  }
-  return a.length - b.length;
+  const at = matchLength(a, 0, b, 0, shared);
+  return at < shared ? (a[at] as number) - (b[at] as number) : a.length - b.length;
 }
 
 export function equalBytes(a: Uint8Array, b: Uint8Array): boolean {
-  if (a.length !== b.length) return false;
-  for (let i = 0; i < a.length; i++) if (a[i] !== b[i]) return false;
-  return true;
+  return a.length === b.length && matchLength(a, 0, b, 0, a.length) === a.length;
 }
 
 export function concatBytes(parts: readonly Uint8Array[]): Uint8Array {
@@ -49,12 +85,22 @@ export function keySuccessor(key: Uint8Array): Uint8Array {
  * Two byte strings are equal exactly when their latin1 strings are.
  */
 export function latin1(bytes: Uint8Array): string {
-  if (bytes.length <= 4096) return String.fromCharCode.apply(null, bytes as unknown as number[]);
-  let text = '';
-  for (let at = 0; at < bytes.length; at += 4096) {
-    text += String.fromCharCode.apply(null, bytes.subarray(at, at + 4096) as unknown as number[]);
+  if (bytes.length < DECODED_BYTES_MIN)
+    return String.fromCharCode.apply(null, bytes as unknown as number[]);
+  // No decoder has this encoding: their "latin1" is windows-1252. For ASCII, UTF-8 is the same.
+  if (looksLikeAscii(bytes)) {
+    const text = utf8Decoder.decode(bytes);
+    if (text.length === bytes.length && !text.includes('\ufffd')) return text;
   }
-  return text;
+  return utf16Decoder.decode(new Uint16Array(bytes));
+}
+
+/** Only a guess, which saves most binary keys a slow and futile attempt at UTF-8. */
+function looksLikeAscii(bytes: Uint8Array): boolean {
+  const step = Math.ceil(bytes.length / ASCII_SAMPLES);
+  for (let at = bytes.length - 1; at >= 0; at -= step)
+    if ((bytes[at] as number) >= 0x80) return false;
+  return true;
 }
 
 /** The inverse of {@link latin1}. */

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import { ByteSlabs, bigEndianWord, NO_REF, type SlabRef } from '../../../src/base/byte-slabs.ts';
-import { EMPTY_BYTES, fromLatin1, latin1 } from '../../../src/base/bytes.ts';
+import { concatBytes, EMPTY_BYTES, fromLatin1, latin1 } from '../../../src/base/bytes.ts';
 import { isLasting } from '../../../src/base/owned-bytes.ts';
 
 const SEED = Number(process.env['SEED'] ?? 20_260_101);
@@ -160,7 +160,9 @@ describe('byte slabs', () => {
       .array(fc.constantFrom(0, 1, 255), { maxLength: 9 })
       .map((list) => Uint8Array.from(list));
     fc.assert(
-      fc.property(short, short, fc.nat(9), (a, b, length) => {
+      fc.property(short, short, fc.nat(9), fc.constantFrom(0, 251, 300), (x, y, more, common) => {
+        const start = Uint8Array.from({ length: common }, (_, at) => at);
+        const [a, b, length] = [concatBytes([start, x]), concatBytes([start, y]), common + more];
         const [aRef, bRef] = [slabs.store(0, a), slabs.store(0, b)];
         assert.equal(Math.sign(slabs.compare(aRef, b, 0)), Buffer.compare(a, b));
         let shared = slabs.commonPrefix(aRef, bRef);

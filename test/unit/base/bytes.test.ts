@@ -10,12 +10,19 @@ import {
   isZero,
   keySuccessor,
   latin1,
+  matchLength,
   readU32Be,
   readU64Be,
   u64BeBytes,
   writeU64Be,
 } from '../../../src/base/bytes.ts';
-import { utf8Bytes, utf8Text } from '../../../src/base/utf8.ts';
+import {
+  losslessBytes,
+  losslessText,
+  utf8Bytes,
+  utf8Characters,
+  utf8Text,
+} from '../../../src/base/utf8.ts';
 
 const bytesOf = fc.uint8Array({ maxLength: 12 });
 
@@ -27,6 +34,21 @@ describe('bytes', () => {
         assert.equal(equalBytes(a, b), Buffer.compare(a, b) === 0);
       }),
     );
+  });
+
+  it('long byte strings: the first difference is found at every position and alignment', () => {
+    for (const length of [255, 256, 257, 271, 272, 300]) {
+      const a = Uint8Array.from({ length: length + 1 }, (_, at) => at % 128).subarray(1);
+      for (let at = 0; at < length; at++) {
+        const b = concatBytes([new Uint8Array(at % 8), a]).subarray(at % 8);
+        assert.ok(equalBytes(a, b));
+        b[at] = 0x80;
+        assert.equal(matchLength(a, 0, b, 0, length), at);
+        assert.equal(matchLength(a, 3, b, 3, length - 3), (at < 3 ? length : at) - 3);
+        assert.equal(matchLength(a, 0, b, 0, at), at);
+        assert.ok(compareBytes(a, b) < 0 && compareBytes(b, a) > 0 && !equalBytes(a, b));
+      }
+    }
   });
 
   it('keySuccessor: no key lies between a key and its successor', () => {
@@ -52,6 +74,27 @@ describe('bytes', () => {
     const long = Uint8Array.from({ length: 10_000 }, (_, i) => i & 0xff);
     assert.deepEqual(fromLatin1(latin1(long)), long);
     assert.equal(latin1(long), Buffer.from(long).toString('latin1'));
+  });
+
+  it('latin1 keeps each byte that UTF-8 or windows-1252 would change, wherever it is', () => {
+    const insertions = [
+      [],
+      [0],
+      [0x80],
+      [0xff],
+      [0xc3, 0xa9],
+      [0xef, 0xbb, 0xbf],
+      [0xef, 0xbf, 0xbd],
+    ];
+    for (const length of [95, 96, 200]) {
+      for (const inserted of insertions) {
+        for (let at = 0; at + inserted.length <= length; at++) {
+          const bytes = Buffer.alloc(length, 'key/');
+          bytes.set(inserted, at);
+          assert.equal(latin1(bytes), bytes.toString('latin1'));
+        }
+      }
+    }
   });
 
   it('big-endian u64 encodes counters up to 2^53 - 1, and negative IDs', () => {
@@ -87,6 +130,18 @@ describe('utf8', () => {
       }),
     );
     assert.deepEqual([...utf8Bytes('\ud800x')], [0xef, 0xbf, 0xbd, 0x78]);
+  });
+
+  it('a byte order mark and U+FFFD are ordinary characters', () => {
+    assert.equal(utf8Text(Buffer.from('\ufeffa\ufffd')), '\ufeffa\ufffd');
+    assert.equal(utf8Text(Uint8Array.of(0xf0, 0x9f, 0x98)), undefined);
+  });
+
+  it('each byte of a truncated, overlong or surrogate sequence is invalid, as in Go', () => {
+    const invalid = [0xe2, 0x82, 0xc0, 0x80, 0xed, 0xa0, 0x80, 0xf4, 0x90, 0x80, 0x80, 0xff];
+    const bytes = concatBytes([Buffer.from('aé'), Uint8Array.from(invalid), Buffer.from('💀')]);
+    assert.deepEqual([...utf8Characters(bytes)], ['a', 'é', ...invalid, '💀']);
+    assert.deepEqual(losslessBytes(losslessText(bytes)), bytes);
   });
 
   it('utf8Text agrees with TextDecoder in fatal mode', () => {
