@@ -13,7 +13,7 @@ const PAGE_SHIFT = 10;
 const PAGE_SLOTS = 2 ** PAGE_SHIFT;
 const ROW_MASK = PAGE_SLOTS - 1;
 
-/** Returns an owned copy of the key that has this slot in the key index. */
+/** Lends the key that has this slot in the key index. It is valid until the index changes. */
 export type KeyOfSlot = (slot: number) => Uint8Array;
 
 /** A lease's list of attached keys. Only {@link Attachments} may modify it. */
@@ -65,8 +65,8 @@ export class Attachments<Holder extends KeyHolder> {
     if (head === NO_KEY) return;
     this.#pageOf(head).previous[head & ROW_MASK] = slot;
     const extremes = (holder.extremes ??= {
-      lowest: this.#keyOf(head),
-      highest: this.#keyOf(head),
+      lowest: copyBytes(this.#keyOf(head)),
+      highest: copyBytes(this.#keyOf(head)),
     });
     if (compareBytes(key, extremes.highest) > 0) extremes.highest = copyBytes(key);
     else if (compareBytes(key, extremes.lowest) < 0) extremes.lowest = copyBytes(key);
@@ -98,7 +98,8 @@ export class Attachments<Holder extends KeyHolder> {
 
   /** Lazily yields copies of the holder's keys, most recently attached first. */
   *unsortedKeys(holder: Holder): Iterable<Uint8Array> {
-    for (let slot = holder.head; slot !== NO_KEY; slot = this.#next(slot)) yield this.#keyOf(slot);
+    for (let slot = holder.head; slot !== NO_KEY; slot = this.#next(slot))
+      yield copyBytes(this.#keyOf(slot));
   }
 
   /** The slots of the holder's keys, in the order of {@link unsortedKeys}. */
@@ -108,9 +109,9 @@ export class Attachments<Holder extends KeyHolder> {
     return slots;
   }
 
-  /** Lazily yields copies of the keys in `slots`. */
+  /** Lazily lends the keys in `slots`. */
   *keysIn(slots: Int32Array): Iterable<Uint8Array> {
-    for (const slot of slots) yield this.#keyOf(slot);
+    for (let at = 0; at < slots.length; at++) yield this.#keyOf(slots[at] as number);
   }
 
   /** A range that contains all keys of the holder; undefined unless it has several. */

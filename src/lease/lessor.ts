@@ -7,7 +7,7 @@
  * milliseconds, always from the same monotonic clock.
  */
 import { assert, defined } from '../base/assert.ts';
-import { compareBytes, EMPTY_BYTES, u64BeBytes } from '../base/bytes.ts';
+import { compareBytes, copyBytes, EMPTY_BYTES, u64BeBytes } from '../base/bytes.ts';
 import { exponentialBounds, Histogram } from '../base/histogram.ts';
 import type { LeaseId } from '../base/ids.ts';
 import { Bucket } from '../base/ports/backend.ts';
@@ -148,14 +148,14 @@ export class Lessor {
   }
 
   /**
-   * The keys that the lease has now; up to {@link SORTED_KEYS_MAX} are in byte order. More are copied
-   * from the key index during the iteration, which must end before a compaction frees their slots:
+   * The keys that the lease has now; up to {@link SORTED_KEYS_MAX} are in byte order. More are lent
+   * by the key index during the iteration, which must end before a compaction frees their slots:
    * see `Store.visitKeys`. Throws LEASE_NOT_FOUND.
    */
   keys(id: LeaseId): Iterable<Uint8Array> {
     const slots = this.#attachments.slots(this.#getOrThrow(id));
     const keys = this.#attachments.keysIn(slots);
-    return slots.length > SORTED_KEYS_MAX ? keys : [...keys].sort(compareBytes);
+    return slots.length > SORTED_KEYS_MAX ? keys : Array.from(keys, copyBytes).sort(compareBytes);
   }
 
   /** The keys in any order, in constant time. They must not change during the iteration. */

@@ -386,7 +386,7 @@ export class Store implements History {
 
   /**
    * Visits `keys` in slices. They may be read lazily from the slots of keys that are live in this
-   * turn: no compaction frees those until the visit ends.
+   * turn: no compaction frees those until the visit ends. `visit` must copy a key to keep it.
    */
   visitKeys(keys: Iterable<Uint8Array>, visit: (key: Uint8Array) => void): Promise<void> {
     return this.ranges.keepReadable(this.#revisions.current, async (nextSlice) => {

@@ -9,6 +9,7 @@ import { EMPTY_BYTES } from '../../base/bytes.ts';
 import type { LeaseId, Revision } from '../../base/ids.ts';
 import type { OwnedBytes } from '../../base/owned-bytes.ts';
 import { encodeBrief, KeyValue, Writer } from '../../pb/index.ts';
+import { storedKey } from '../backend/stored-key.ts';
 import { NO_SLOT, type Slot } from '../key-index.ts';
 import type { Change } from '../ports.ts';
 import type { RevisionState } from '../revision-state.ts';
@@ -105,7 +106,7 @@ export class WriteTxn {
   delete(slot: Slot): typeof MISS | undefined {
     const { index, sink, values, buffer, leases } = this.#ports;
     assert(index.isLive(slot), 'the key to delete must be live');
-    const key = index.key(slot);
+    const key = index.keyView(slot);
     const interest = sink.interest(key);
     const prevKv = interest === 'event-with-prev' ? this.#before(slot) : undefined;
     if (prevKv === MISS) return MISS;
@@ -119,7 +120,7 @@ export class WriteTxn {
     leases.detach(slot);
     if (interest !== 'none') {
       const event = encodeBrief(KeyValue, KeyValue.create({ key, modRevision: this.#main }));
-      this.#changes.push({ type: 'delete', key, kv: event, prevKv });
+      this.#changes.push({ type: 'delete', key: storedKey(event), kv: event, prevKv });
     }
     return undefined;
   }

@@ -117,6 +117,19 @@ describe('lessor: keys', () => {
     assert.deepEqual(keysOf(lessor, 1n), names.slice(1));
   });
 
+  it('a lent key is not kept: the key index may reuse its memory', () => {
+    const lent = new Uint8Array(1);
+    const keyOf = (slot: number): Uint8Array => lent.fill(slot);
+    const lessor = new Lessor({ ttlSMin: 2 }, new FakeBucket(Bucket.lease), keyOf);
+    lessor.grant(1n, 10, 0);
+    for (const slot of [1, 2]) lessor.attach(1n, slot, Uint8Array.of(slot));
+    assert.deepEqual([...lessor.unsortedKeys(1n)], [Uint8Array.of(2), Uint8Array.of(1)]);
+    lent.fill(9);
+    const checked: unknown[] = [];
+    lessor.keysDenial(1n, (range) => void checked.push(range));
+    assert.deepEqual(checked, [{ key: Uint8Array.of(1), rangeEnd: Uint8Array.of(2, 0) }]);
+  });
+
   it('revoke: deletes the lease; its keys can be attached to another lease', () => {
     const { lessor } = newPrimary();
     lessor.grant(1n, 10, 0);

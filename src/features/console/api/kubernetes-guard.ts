@@ -4,6 +4,7 @@
  */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Identity } from '../../../auth/index.ts';
+import { copyBytes } from '../../../base/bytes.ts';
 import type { LeaseId } from '../../../base/ids.ts';
 import { printableBytes } from '../../../base/printable-bytes.ts';
 import { RpcError, type ServiceTable, type UnaryCall } from '../../../grpc/index.ts';
@@ -111,7 +112,7 @@ async function findInTxn(member: MemberView, request: TxnRequest, pause: Pause):
 async function findInLease(member: MemberView, id: LeaseId, pause: Pause): Finding {
   if (!member.lessor.exists(id)) return undefined;
   const keys: Uint8Array[] = [];
-  await member.store.visitKeys(member.lessor.keys(id), (key) => keys.push(key));
+  await member.store.visitKeys(member.lessor.keys(id), (key) => keys.push(copyBytes(key)));
   return findInKeys(member, keys, pause);
 }
 

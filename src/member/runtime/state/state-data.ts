@@ -92,7 +92,7 @@ export async function restoreStateData(
   const buffer = new WriteBuffer(meta, backend, bounds, ports.untilSynced);
   const { leaseTtlSMin: ttlSMin, leaseCheckpoints: checkpoints } = options;
   const index = new KeyIndex();
-  const keyOf = (slot: number): Uint8Array => index.key(slot);
+  const keyOf = (slot: number): Uint8Array => index.keyView(slot);
   const lessor = new Lessor({ ttlSMin, checkpoints }, buffer, keyOf, previous?.lessor.counters);
   const cluster = new Cluster(options.cluster, buffer);
   const alarms = new Alarms(buffer);

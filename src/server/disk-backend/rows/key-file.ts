@@ -38,7 +38,18 @@ export interface KeyRecord {
 export function recordOf(chunk: Uint8Array): Uint8Array | undefined {
   if (chunk.length < rowCount(chunk) * ROW_BYTES_MIN) return undefined;
   try {
-    const short = rowsOf(chunk).map(({ key, value }) => ({ key, value: withoutValue(value) }));
+    const rows = rowsOf(chunk).map(({ key, value }) => ({
+      key,
+      value,
+      kv: KeyValue.decode(value),
+    }));
+    // Saves copying long keys only to drop the record.
+    const keyBytes = rows.reduce((sum, { kv }) => sum + kv.key.length, 0);
+    if (keyBytes > RECORD_SHARE * chunk.length) return undefined;
+    const short = rows.map(({ key, value, kv }) => ({
+      key,
+      value: withoutValue(kv, value.length),
+    }));
     const length = short.reduce((sum, { key, value }) => sum + rowBytes(key, value), 0);
     if (length > RECORD_SHARE * chunk.length) return undefined;
     const record = recordBytes.take(length);
@@ -50,10 +61,10 @@ export function recordOf(chunk: Uint8Array): Uint8Array | undefined {
   }
 }
 
-function withoutValue(encoded: Uint8Array): Uint8Array {
-  const kv = KeyValue.encode({ ...KeyValue.decode(encoded), value: EMPTY_BYTES });
+function withoutValue(whole: KeyValue, wholeBytes: number): Uint8Array {
+  const kv = KeyValue.encode({ ...whole, value: EMPTY_BYTES });
   const value = Buffer.allocUnsafe(OMITTED_BYTES + kv.length);
-  value.writeInt32LE(encoded.length - kv.length);
+  value.writeInt32LE(wholeBytes - kv.length);
   value.set(kv, OMITTED_BYTES);
   return value;
 }
