@@ -456,7 +456,7 @@ export class KeyIndex {
     return this.#columns.page(slot).key(rowOf(slot));
   }
 
-  /** Moves the cursor to `slot`. In a range delete that is the next slot, which needs no search. */
+  /** Moves the cursor to `slot`. In a range delete or a compaction, that often needs no search. */
   #seekSlot(slot: Slot): void {
     if (this.#tree.advanceTo(slot)) return;
     const found = this.#tree.seek(this.keyView(slot));

@@ -199,8 +199,9 @@ export class RemovalPass {
         // Nothing else flushes between two entries: without this a large compaction on an idle
         // member would pile up its removals.
         if (buffer.isFull) await buffer.flush();
+        if (this.#rowsUntilPause === 0 || this.#needsLongPause) break;
         // Close the cursor before waiting: an open cursor prevents space from being freed.
-        if (!(await this.#hasAmpleSpace()) || this.#needsLongPause) break;
+        if (!(await this.#hasAmpleSpace())) break;
       }
     } finally {
       await cursor.close();

@@ -43,12 +43,12 @@ export class KvHash {
    * The CRC that includes every row below the compact revision. It is the hash if no row is kept,
    * and becomes undefined at the first kept row.
    */
-  #crcOfAll: number | undefined;
+  #crcOfAll: RunningCrc32c | undefined;
 
   constructor(span: HashSpan) {
     this.#span = span;
     // Without a compaction, the two CRCs are equal.
-    this.#crcOfAll = span.compactRevision < 0 ? undefined : SEED;
+    this.#crcOfAll = span.compactRevision < 0 ? undefined : new RunningCrc32c(SEED);
   }
 
   /**
@@ -62,11 +62,8 @@ export class KvHash {
     const kept = (isAtOrBelowCompactRev || this.#crcOfAll !== undefined) && isKept();
     if (kept) this.#crcOfAll = undefined;
     if (row.tombstone && row.main === compactRevision) return;
-    if (this.#crcOfAll !== undefined) this.#crcOfAll = withRow(this.#crcOfAll, row);
-    if (kept || !isAtOrBelowCompactRev) {
-      this.#crc.add(row.rowKey);
-      this.#crc.add(row.value);
-    }
+    if (this.#crcOfAll !== undefined) addRow(this.#crcOfAll, row);
+    if (kept || !isAtOrBelowCompactRev) addRow(this.#crc, row);
   }
 
   /** The same as {@link add} for each of these rows, of which all are kept and none is a tombstone. */
@@ -85,10 +82,11 @@ export class KvHash {
 
   /** The hash of the rows so far: 32 bits, unsigned. */
   get value(): number {
-    return this.#crcOfAll ?? this.#crc.digest();
+    return (this.#crcOfAll ?? this.#crc).digest();
   }
 }
 
-function withRow(crc: number, { rowKey, value }: KeyRow): number {
-  return crc32c(value, crc32c(rowKey, crc));
+function addRow(crc: RunningCrc32c, { rowKey, value }: KeyRow): void {
+  crc.add(rowKey);
+  crc.add(value);
 }

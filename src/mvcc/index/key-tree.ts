@@ -85,11 +85,12 @@ export class KeyTree {
   }
 
   /**
-   * Advances the cursor and returns whether it is now at `slot`. Also returns false if the cursor
-   * is invalid. After false, the caller must `seek`.
+   * Moves the cursor to `slot` if that is the current or the next one. Returns false otherwise, or
+   * if the cursor is invalid. After false, the caller must `seek`.
    */
   advanceTo(slot: Slot): boolean {
     if (!this.#isCursorValid) return false;
+    if (this.current() === slot) return true;
     this.advance();
     return this.current() === slot;
   }
@@ -181,9 +182,9 @@ export class KeyTree {
     const leaf = this.#node[0] as NodeId;
     const at = this.#at[0] as number;
     assert(liveOf(this.#leaves.entry(leaf, at)) === 0, 'tree: a live key must not be removed');
-    this.#isCursorValid = false;
     this.#leaves.remove(leaf, at);
-    for (let level = 0; level < this.#height && this.#rebalance(level); level++);
+    for (let level = 0; level < this.#height && this.#rebalance(level); level++)
+      this.#isCursorValid = false;
     while (this.#height > 0 && this.#inner.count(this.#root) === 1) {
       const only = this.#inner.child(this.#root, 0);
       this.#inner.free(this.#root);
