@@ -23,7 +23,13 @@ import { type PeerRequest, type PeerResponse, requestPeer } from '../../client/p
 import { realClock } from '../../platform/real-ports.ts';
 import { termProofHeaders } from '../wire/term-proof.ts';
 import { CONNECTIONS_MAX, ConnectionSlots } from './connection-slots.ts';
-import { type LeaderTimeouts, RENEW_PATH, RenewalPipelines } from './renewal-pipelines.ts';
+import {
+  type LeaderTimeouts,
+  LeasePipelines,
+  type LeaseRequest,
+  RENEW_PATH,
+  TIME_TO_LIVE_PATH,
+} from './lease-pipelines.ts';
 
 /**
  * Idle connections are closed after this time. It is below the server's 5 s, since a request that
@@ -40,7 +46,7 @@ export class HttpLeaderRequests implements LeaderRequests {
   readonly #timeouts: LeaderTimeouts;
   readonly #leaseAgents: PeerAgents;
   readonly #promoteAgents: PeerAgents;
-  readonly #renewals: RenewalPipelines;
+  readonly #pipelines: LeasePipelines;
   readonly #slots = new ConnectionSlots();
   /** Counts the calls of {@link abortLeaseRequests}. */
   #aborts = 0;
@@ -50,17 +56,14 @@ export class HttpLeaderRequests implements LeaderRequests {
     this.#timeouts = timeouts;
     const pool = { keepAlive: true, maxFreeSockets: CONNECTIONS_MAX, timeout: IDLE_MS };
     this.#leaseAgents = new PeerAgents(tls, pool);
-    this.#renewals = new RenewalPipelines(this.#leaseAgents, timeouts);
+    this.#pipelines = new LeasePipelines(this.#leaseAgents, timeouts);
     this.#promoteAgents = new PeerAgents(tls);
   }
 
   async renew(peerURLs: readonly string[], ID: LeaseId, proof?: TermProof): Promise<number> {
     const headers = termProofHeaders(proof);
     const body = LeaseKeepAliveRequest.encode({ ID });
-    const start = this.#start();
-    const response = await this.#renewals
-      .post(this.#renewals.inOrder(peerURLs)[0] ?? '', body, headers)
-      .catch(() => this.#postLease(peerURLs, { path: RENEW_PATH, body, headers }, start));
+    const response = await this.#postPipelined(peerURLs, { path: RENEW_PATH, body, headers });
     if (response.status === 404) throw noLease();
     return LeaseKeepAliveResponse.decode(bodyOf(response)).TTL;
   }
@@ -73,12 +76,10 @@ export class HttpLeaderRequests implements LeaderRequests {
   ): Promise<LeaseInfo | undefined> {
     const leaseTimeToLiveRequest = LeaseTimeToLiveRequest.create({ ID, keys });
     const body = LeaseInternalRequest.encode({ leaseTimeToLiveRequest });
-    const response = await this.#postLease(peerURLs, {
-      path: '/leases/internal',
-      body,
-      headers: termProofHeaders(proof),
-      responseBytesMax: LEASE_KEYS_BYTES_MAX,
-    });
+    const request = { path: TIME_TO_LIVE_PATH, body, headers: termProofHeaders(proof) };
+    const response = await (keys
+      ? this.#postLease(peerURLs, { ...request, responseBytesMax: LEASE_KEYS_BYTES_MAX })
+      : this.#postPipelined(peerURLs, request));
     if (response.status === 404) return undefined;
     const found = decodeInternalResponse(bodyOf(response));
     if (found === undefined) throw leaderError('sent a response without the lease');
@@ -113,7 +114,7 @@ export class HttpLeaderRequests implements LeaderRequests {
 
   abortLeaseRequests(): void {
     this.#aborts++;
-    this.#renewals.close();
+    this.#pipelines.close();
     this.#leaseAgents.destroy();
   }
 
@@ -125,6 +126,17 @@ export class HttpLeaderRequests implements LeaderRequests {
 
   #start(): { readonly aborts: number; readonly queuedMs: number } {
     return { aborts: this.#aborts, queuedMs: performance.now() };
+  }
+
+  /** For a request with a short response. Falls back to a connection of its own. */
+  #postPipelined(
+    peerURLs: readonly string[],
+    request: LeaseRequest,
+  ): Promise<Pick<PeerResponse, 'status' | 'body'>> {
+    const start = this.#start();
+    return this.#pipelines
+      .post(this.#pipelines.inOrder(peerURLs)[0] ?? '', request)
+      .catch(() => this.#postLease(peerURLs, request, start));
   }
 
   #postLease(
@@ -150,7 +162,7 @@ export class HttpLeaderRequests implements LeaderRequests {
   ): Promise<PeerResponse> {
     if (peerURLs.length === 0) throw leaderError('has no peer URL');
     let failure: unknown;
-    for (const [at, peerURL] of this.#renewals.inOrder(peerURLs).entries()) {
+    for (const [at, peerURL] of this.#pipelines.inOrder(peerURLs).entries()) {
       const isLast = at === peerURLs.length - 1;
       try {
         return await post({ peerURL, dialTimeoutMs: isLast ? undefined : this.#timeouts.dialMs });

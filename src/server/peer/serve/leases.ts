@@ -16,7 +16,7 @@ import {
 } from '../../../pb/index.ts';
 import { sendText } from '../../http/responses.ts';
 import { PeerError } from '../peer-error.ts';
-import { PIPELINING_HEADER } from '../rpc/renewal-pipelines.ts';
+import { PIPELINING_HEADER } from '../rpc/lease-pipelines.ts';
 import { decodeAs } from '../wire/message-bytes.ts';
 import { parseTermProof } from '../wire/term-proof.ts';
 import type { PeerCall } from './peer-call.ts';
@@ -49,6 +49,7 @@ export async function serveLeaseKeepAlive(call: PeerCall): Promise<void> {
 
 export async function serveLeaseTimeToLive(call: PeerCall): Promise<void> {
   const { request, response, services } = call;
+  response.setHeader(PIPELINING_HEADER, '1');
   const leaseRequest = await readRequest(call, LeaseInternalRequest);
   if (leaseRequest === undefined) return;
   const { leaseTimeToLiveRequest } = leaseRequest;

@@ -5,12 +5,14 @@ import { describe, it, type TestContext } from 'node:test';
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import { PauseDetector } from '../../../../../src/base/pause-detector.ts';
 import { PeerAgents } from '../../../../../src/server/client/peer-agents.ts';
-import { PIPELINE_DEPTH_MAX } from '../../../../../src/server/peer/rpc/pipelined-connection.ts';
 import {
+  LeasePipelines,
   PIPELINES_MAX,
   PIPELINING_HEADER,
-  RenewalPipelines,
-} from '../../../../../src/server/peer/rpc/renewal-pipelines.ts';
+  RENEW_PATH,
+  TIME_TO_LIVE_PATH,
+} from '../../../../../src/server/peer/rpc/lease-pipelines.ts';
+import { PIPELINE_DEPTH_MAX } from '../../../../../src/server/peer/rpc/pipelined-connection.ts';
 import { until } from '../../../../support/until.ts';
 
 const ok = (body: string, fields = '') =>
@@ -27,7 +29,7 @@ async function setUp(t: TestContext, requestMs = 3_600_000) {
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  const pipelines = new RenewalPipelines(new PeerAgents(undefined), { requestMs, dialMs: 20_000 });
+  const pipelines = new LeasePipelines(new PeerAgents(undefined), { requestMs, dialMs: 20_000 });
   t.after(() => {
     pipelines.close();
     server.close();
@@ -40,8 +42,10 @@ async function setUp(t: TestContext, requestMs = 3_600_000) {
     await until(`${count} requests arrive`, () => requests().length === count);
     return requests();
   };
-  const post = async (id: number) =>
-    (await pipelines.post(url, Buffer.from(`[${id}]`))).body.toString();
+  const post = async (id: number, path = RENEW_PATH) =>
+    (
+      await pipelines.post(url, { path, body: Buffer.from(`[${id}]`), headers: {} })
+    ).body.toString();
   return { post, arrived, received };
 }
 
@@ -65,6 +69,17 @@ describe('pipelined lease renewals', () => {
       Array.from({ length: 1000 }, (_, id) => `[${id}]`),
     );
     assert.equal(received.size, PIPELINES_MAX);
+  });
+
+  it('a renewal does not queue after TTL lookups', async (t) => {
+    const { post, arrived, received } = await setUp(t);
+    for (let id = 0; id < 100; id++) post(id, TIME_TO_LIVE_PATH).catch(() => undefined);
+    const renewal = post(100);
+    const request = (await arrived(101)).find(({ body }) => body === '[100]');
+    assert.ok(request !== undefined);
+    assert.deepEqual(received.get(request.socket)?.match(/POST \S+/g), ['POST /leases']);
+    request.socket.write(ok(request.body));
+    assert.equal(await renewal, '[100]');
   });
 
   it('a backlog is sent as responses arrive', async (t) => {

@@ -1,6 +1,7 @@
 /**
- * Sends lease renewals to the leader over a few pipelined connections, so that throughput is not
- * limited by the round-trip time and needs no socket per renewal. A failed renewal can be retried.
+ * Sends lease renewals and TTL lookups to the leader over a few pipelined connections, so that
+ * throughput is not limited by the round-trip time and needs no socket per request. A failed request
+ * can be retried. Each path has its own connections, so that lookups never delay a renewal.
  *
  * Responses arrive in order, and etcd blocks the renewal of an expired lease until the lease is
  * revoked. To avoid head-of-line blocking, a connection with a late response is closed early, and
@@ -18,6 +19,7 @@ import {
 } from './pipelined-connection.ts';
 
 export const RENEW_PATH = '/leases';
+export const TIME_TO_LIVE_PATH = '/leases/internal';
 /** The response header by which a leader declares that it never blocks a renewal. */
 export const PIPELINING_HEADER = 'X-Etcd-Ts-Pipelining';
 /** etcd serves one request of a connection at a time, and each may wait for entries to be applied. */
@@ -34,20 +36,27 @@ export interface LeaderTimeouts {
   readonly dialMs: number;
 }
 
+export interface LeaseRequest {
+  readonly path: string;
+  readonly body: Uint8Array;
+  readonly headers: Readonly<Record<string, string>>;
+}
+
 interface Leader {
   readonly peerURL: string;
   readonly url: MemberUrl;
-  readonly requestHead: string;
+  readonly commonFields: string;
   readonly timeouts: PipelineTimeouts;
 }
 
-export class RenewalPipelines {
+export class LeasePipelines {
   readonly #agents: Pick<PeerAgents, 'connect'>;
   readonly #timeouts: LeaderTimeouts;
   /** When a connection to each peer URL last failed to open. */
   readonly #failedAtMs = new Map<string, number>();
   #leader: Leader | undefined;
-  #connections: PipelinedConnection[] = [];
+  /** By path. */
+  readonly #connections = new Map<string, PipelinedConnection[]>();
 
   constructor(agents: Pick<PeerAgents, 'connect'>, timeouts: LeaderTimeouts) {
     this.#agents = agents;
@@ -60,16 +69,12 @@ export class RenewalPipelines {
     return peerURLs.toSorted((a, b) => failedAtMs(a) - failedAtMs(b));
   }
 
-  async post(
-    peerURL: string,
-    body: Uint8Array,
-    headers: Readonly<Record<string, string>> = {},
-  ): Promise<PipelinedResponse> {
+  async post(peerURL: string, { path, body, headers }: LeaseRequest): Promise<PipelinedResponse> {
     const leader = this.#leaderAt(peerURL);
-    let fields = leader.requestHead;
+    let fields = `POST ${path} HTTP/1.1\r\n${leader.commonFields}`;
     for (const [name, value] of Object.entries(headers)) fields += `${name}: ${value}\r\n`;
     const head = Buffer.from(`${fields}Content-Length: ${body.length}\r\n\r\n`);
-    const connection = this.#leastBusy(leader);
+    const connection = this.#leastBusy(leader, path);
     const response = await connection.send(Buffer.concat([head, body])).catch((error: unknown) => {
       const isUnreachable = !connection.hasConnected && leader === this.#leader;
       if (isUnreachable) this.#failedAtMs.set(peerURL, performance.now());
@@ -80,10 +85,11 @@ export class RenewalPipelines {
     return response;
   }
 
-  /** Rejects the pending renewals. Later ones open new connections. */
+  /** Rejects the pending requests. Later ones open new connections. */
   close(): void {
     this.#leader = undefined;
-    for (const connection of this.#connections.splice(0)) connection.close();
+    for (const connection of [...this.#connections.values()].flat()) connection.close();
+    this.#connections.clear();
   }
 
   #leaderAt(peerURL: string): Leader {
@@ -95,21 +101,22 @@ export class RenewalPipelines {
     this.#leader = {
       peerURL,
       url,
-      requestHead: `POST ${RENEW_PATH} HTTP/1.1\r\nHost: ${host}\r\nContent-Type: application/protobuf\r\n`,
+      commonFields: `Host: ${host}\r\nContent-Type: application/protobuf\r\n`,
       timeouts: { connectMs: dialMs, responseMs: requestMs * RESPONSE_SHARE },
     };
     return this.#leader;
   }
 
-  #leastBusy({ url, timeouts }: Leader): PipelinedConnection {
-    this.#connections = this.#connections.filter(({ isOpen }) => isOpen);
-    let least = this.#connections[0];
-    for (const each of this.#connections) if (each.inFlight < (least?.inFlight ?? 0)) least = each;
-    const isFull = this.#connections.length >= PIPELINES_MAX;
+  #leastBusy({ url, timeouts }: Leader, path: string): PipelinedConnection {
+    const connections = this.#connections.get(path)?.filter(({ isOpen }) => isOpen) ?? [];
+    this.#connections.set(path, connections);
+    let least = connections[0];
+    for (const each of connections) if (each.inFlight < (least?.inFlight ?? 0)) least = each;
+    const isFull = connections.length >= PIPELINES_MAX;
     if (least !== undefined && (least.inFlight === 0 || isFull)) return least;
     // If the TLS files are out of date, the caller's retry through the agent reloads them.
     const opened = new PipelinedConnection(this.#agents.connect(url), timeouts);
-    this.#connections.push(opened);
+    connections.push(opened);
     return opened;
   }
 }
