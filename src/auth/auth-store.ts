@@ -422,6 +422,7 @@ function passwordOf({ hashedPassword }: { readonly hashedPassword: string }): Ui
 
 /** Orders names as etcd does, by their UTF-8 bytes; JavaScript's order differs beyond U+FFFF. */
 function inByteOrder(names: readonly string[]): string[] {
+  if (!names.some((name) => /[\ud800-\udfff]/.test(name))) return names.toSorted();
   return names
     .map((name) => ({ name, bytes: losslessBytes(name) }))
     .sort((a, b) => compareBytes(a.bytes, b.bytes))
