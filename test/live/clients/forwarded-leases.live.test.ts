@@ -4,6 +4,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { call } from '../../support/clients/grpc-client.ts';
 import { grant, renew } from '../../support/core/lease/live-leases.ts';
 import { PeerLinks } from '../../support/faults/peer-links.ts';
 import { LiveCluster } from '../../support/live-cluster.ts';
@@ -26,6 +27,15 @@ describe('lease renewals through a follower', () => {
       // Eight at a time would take 25 s, twice the request timeout.
       links.delayMs = 100;
       assert.deepEqual(await renew(cluster.client(follower), ids), Array(1000).fill(60));
+
+      // TTL lookups are forwarded in the same way.
+      const lookUp = async (ID: number): Promise<number> => {
+        const path = '/etcdserverpb.Lease/LeaseTimeToLive';
+        return Number((await call(cluster.client(follower), path, { ID }))['grantedTTL']);
+      };
+      // An unknown lease among them shows that each response reaches its own caller.
+      const granted = await Promise.all(ids.with(500, 9999).map(lookUp));
+      assert.deepEqual(granted, Array(1000).fill(60).with(500, 0));
     });
   }
 
