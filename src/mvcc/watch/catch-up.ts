@@ -4,7 +4,7 @@ import type { RevisionPair } from '../key-index.ts';
 import { type History, type HistoryRow, LONG_REVISION_ROWS } from '../ports.ts';
 import type { ResponseRoom } from '../response-room.ts';
 import type { PassPlan } from './catch-up-queue.ts';
-import { type Match, PassEvents, RESPONSE_REVISIONS_MAX } from './pass-events.ts';
+import { type Match, PassEvents, RESPONSE_BYTES_MAX, RESPONSE_REVISIONS_MAX } from './pass-events.ts';
 import type { Watcher } from './watcher.ts';
 import type { WatcherGroups } from './watcher-groups.ts';
 import { watchedKeys } from './watcher-spec.ts';
@@ -20,8 +20,11 @@ export const PASS_BYTES_MAX: number = 8 * 1024 * 1024;
 export const SMALL_PASS_BYTES_MAX: number = 256 * 1024;
 /** Watchers that receive a response or become synced in one turn. */
 export const TURN_WATCHERS_MAX = 4096;
-/** Bytes of values per read of rows, or of their `prev_kv`. */
-const READ_BYTES_MAX = 2 * 1024 * 1024;
+/**
+ * Bytes of values per read of rows, or of their `prev_kv`. Two reads fill a response. What a pass has
+ * read beyond that, the next pass reads again.
+ */
+const READ_BYTES_MAX = RESPONSE_BYTES_MAX / 2;
 /**
  * A pass with at most this many readers asks the key index which revisions it can skip. etcd's Go
  * client resumes its watches one at a time, so each may get a pass of its own.

@@ -151,6 +151,18 @@ describe('watch catch-up: bounds', () => {
     );
   });
 
+  for (const prevKv of [false, true]) {
+    it(`passes that fill their responses read few rows twice; prev_kv: ${prevKv}`, async () => {
+      const bench = new WatchBench();
+      const updates = 1000;
+      for (let i = 0; i < updates; i++) bench.put('k', 'v'.repeat(20_000));
+      bench.client().create({ key: 'k', startRevision: 2, prevKv });
+      await bench.catchUp();
+      const { rowsRead } = bench.store;
+      assert.ok(rowsRead >= updates && rowsRead < 1.1 * updates, `${rowsRead}`);
+    });
+  }
+
   it('WATCH-I13 the envelopes of tiny events count towards RESPONSE_BYTES_MAX', async () => {
     const bench = new WatchBench();
     const writes = Array.from({ length: 250 }, (_, at) => ({ key: `${at}`, value: '' }));
