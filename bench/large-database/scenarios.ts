@@ -65,7 +65,9 @@ export async function measureRound(
       hasPuts: true,
     });
   for (const { cluster } of all)
-    cluster.results.set('RssAnon, MiB', cluster.meanMemoryBytes / 2 ** 20);
+    cluster.results
+      .set('RssAnon, MiB', cluster.meanMemoryBytes / 2 ** 20)
+      .set('VmRSS, MiB', cluster.meanResidentBytes / 2 ** 20);
   if (!scenarios.includes('maintenance')) return;
   for (const loads of all) await loads.compact();
   await measure(all, 'compaction', 3, {

@@ -11,7 +11,7 @@ import { type Call, createCaller } from '../large-database/client.ts';
 import { DataSet } from '../large-database/data-set.ts';
 import { ConnectionGroup } from '../load/connection-group.ts';
 import { launchCluster } from '../run/launch-cluster.ts';
-import { anonymousBytes, threadRunNs } from '../run/process-metrics.ts';
+import { anonymousBytes, residentBytes, threadRunNs } from '../run/process-metrics.ts';
 import { restart } from '../run/scenarios/run-restart.ts';
 import { parseEndpoint } from '../run/servers.ts';
 
@@ -77,6 +77,11 @@ export class SmallCluster {
 
   get meanMemoryBytes(): number {
     return this.#pids.reduce((sum, pid) => sum + (anonymousBytes(pid) ?? 0), 0) / this.#pids.length;
+  }
+
+  /** Like {@link meanMemoryBytes}, with mapped files such as etcd's database. */
+  get meanResidentBytes(): number {
+    return this.#pids.reduce((sum, pid) => sum + residentBytes(pid), 0) / this.#pids.length;
   }
 
   get #pids(): number[] {
