@@ -38,6 +38,8 @@ const STEP = { values: 20_000, evictedSlabs: 1024, cleanedSlabs: 64 } as const;
 
 /** A miss reads a whole chunk, so values up to this length benefit most per cached byte. */
 export const SHORT_BYTES_MAX = 2048;
+/** The fraction of the lowest limit that `offer` never fills with longer values: it may not be spare. */
+const HOT_SHARE = 3 / 4;
 
 const PAGE_SHIFT = 12;
 const PAGE_SLOTS = 2 ** PAGE_SHIFT;
@@ -115,9 +117,11 @@ export class ValueCache {
     return isLasting(copy) ? copy : undefined;
   }
 
-  /** Whether a value of `length` bytes would evict nothing. */
+  /** Whether a value of `length` bytes would evict nothing and, if it is long, leave {@link HOT_SHARE} free. */
   accepts(length: number): boolean {
-    return this.#slabs.closedBytes + this.#slabs.growth(length) <= this.#closedBytesMax;
+    const isSpare =
+      this.#slabs.closedBytes + length <= this.#bytesMax - HOT_SHARE * this.floorBytes;
+    return (length <= SHORT_BYTES_MAX || isSpare) && this.#fits(length);
   }
 
   /** Like {@link set} if the cache {@link accepts} the value. Otherwise the slot has no value afterwards. */
@@ -209,6 +213,10 @@ export class ValueCache {
     return this.#bytesMax - RESERVED_SLABS * this.#slabBytes;
   }
 
+  #fits(length: number): boolean {
+    return this.#slabs.closedBytes + this.#slabs.growth(length) <= this.#closedBytesMax;
+  }
+
   #newSlabs(): ByteSlabs {
     return new ByteSlabs({
       slabBytes: this.#slabBytes,
@@ -226,7 +234,7 @@ export class ValueCache {
     if (growth > this.#closedBytesMax) return NO_REF;
     try {
       if (growth > 0) this.#clean(CLEANED_PER_NEW_SLAB);
-      for (let swept = 0; !this.accepts(encoded.length); ) {
+      for (let swept = 0; !this.#fits(encoded.length); ) {
         if (this.#slabs.clean()) continue;
         // Second chances are limited, so that one call takes bounded time.
         if (this.#sweep(swept < SPARED_SLABS_MAX)) swept++;

@@ -46,16 +46,16 @@ async function restarted(t: TestContext, keys = 200, value = LONG) {
 }
 
 describe('MVCC-I11 the cache holds the hot set', () => {
-  it('a restart, a list and large writes -> fill the cache, and evict nothing', async (t) => {
+  it('a restart, a list and large writes -> fill a quarter of the lowest limit, and evict nothing', async (t) => {
     const { harness, store, values, isCached } = await restarted(t);
-    assert.ok(values.bytesUsed > 0.9 * CACHE_BYTES);
+    assert.ok(values.values > 0 && values.bytesUsed <= CACHE_BYTES / 4 + 1024);
     await store.range(rangeOf(key(150)));
     const cached = () => Array.from({ length: 200 }, (_, number) => number).filter(isCached);
     const before = cached();
     assert.ok(before.includes(150));
     assert.equal(rowsOf(await store.range(rangeOf('k', 'l'))).length, 200);
     for (let number = 200; number < 400; number++) harness.put(key(number), LONG);
-    assert.deepEqual(before.filter(isCached), before);
+    assert.deepEqual([before.filter(isCached), values.values], [before, before.length]);
   });
 
   it('the limit is raised -> a list and large writes cache all values', async (t) => {
