@@ -4,7 +4,12 @@ import type { RevisionPair } from '../key-index.ts';
 import { type History, type HistoryRow, LONG_REVISION_ROWS } from '../ports.ts';
 import type { ResponseRoom } from '../response-room.ts';
 import type { PassPlan } from './catch-up-queue.ts';
-import { type Match, PassEvents, RESPONSE_BYTES_MAX, RESPONSE_REVISIONS_MAX } from './pass-events.ts';
+import {
+  type Match,
+  PassEvents,
+  RESPONSE_BYTES_MAX,
+  RESPONSE_REVISIONS_MAX,
+} from './pass-events.ts';
 import type { Watcher } from './watcher.ts';
 import type { WatcherGroups } from './watcher-groups.ts';
 import { watchedKeys } from './watcher-spec.ts';
