@@ -46,7 +46,7 @@ export const AHEAD_MUTANTS: readonly Mutant[] = [
   {
     name: 'resync-ahead-of-wal',
     file: 'src/member/runtime/node/state-resync.ts',
-    text: 'if (raft.persistedIndex < target.index) return;',
+    text: 'if (raft.persistedIndex < index) return;',
     replacement: '',
     breaks: 'swaps in a backend whose index the WAL has not synced',
     test: inCrash('a resync'),
