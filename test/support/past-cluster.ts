@@ -59,7 +59,10 @@ export class Host {
     await this.process?.stop();
     const { name, folder, clientPort, peerPort } = this;
     this.process = await MemberProcess.launch({
-      ...{ name, folder, clientPort, peerPort },
+      name,
+      folder,
+      clientPort,
+      peerPort,
       kind: program === 'etcd-ts' ? 'etcd-ts' : 'etcd',
       command: PROGRAMS[program],
       initialCluster: initialCluster(hosts),
@@ -102,7 +105,11 @@ export class Host {
     const data = join(this.folder, 'data');
     rmSync(data, { recursive: true, force: true });
     const { code, stderr } = await run(OLD_34_CTL ?? '', [
-      ...['snapshot', 'restore', snapshot, `--name=${this.name}`, `--data-dir=${data}`],
+      'snapshot',
+      'restore',
+      snapshot,
+      `--name=${this.name}`,
+      `--data-dir=${data}`,
       `--initial-cluster=${initialCluster(hosts)}`,
       `--initial-advertise-peer-urls=${this.peerUrl}`,
     ]);
@@ -124,7 +131,7 @@ export async function newHost(t: TestContext, name: string): Promise<Host> {
 
 /** Runs `program` on all of `hosts`, and waits for the cluster version that it brings. */
 export async function launchAll(program: Program, hosts: readonly Host[], ...flags: string[]) {
-  await Promise.all(hosts.map(({ process }) => process?.kill()));
+  for (const { process } of hosts) await process?.kill();
   const members = await Promise.all(hosts.map((host) => host.launch(program, hosts, ...flags)));
   for (const member of members) await member.untilServing();
   const version = `"etcdcluster":"${program === '3.4' ? '3.4' : '3.5'}.0"`;

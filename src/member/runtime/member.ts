@@ -53,7 +53,7 @@ import { ThreadMirror } from './state/thread-mirror.ts';
 import { V2Protection } from './state/v2-protection.ts';
 import type { WatchCatchUp } from './state/watch-catch-up.ts';
 import { MemberTasks } from './tasks/member-tasks.ts';
-import { Publisher } from './tasks/publisher.ts';
+import { Publisher, type PublisherPorts } from './tasks/publisher.ts';
 import { startTimers } from './timers.ts';
 import type { Requester, Writes } from './writes/writes.ts';
 
@@ -200,17 +200,7 @@ export class Member implements MemberView {
     this.v2Protection = new V2Protection(this, () => this.shared.changed());
     this.v2Protection.load();
     // All fields of `MemberView` are set now, so the parts below can use `this` as the services do.
-    const publisher = new Publisher(
-      { ...options, requestTimeoutMs: requestTimeoutMs(options) },
-      this,
-      {
-        scheduler,
-        logger,
-        checkNewVoter: () => this.etcdPeers.checkNewVoter(),
-      },
-    );
-    events.reconfigured.on(() => publisher.reconfigured());
-    events.stateReplaced.on(() => publisher.stateReplaced());
+    const publisher = this.#newPublisher(options, { scheduler, logger });
     this.#publisher = publisher;
     const { state } = parts;
     this.tasks = new MemberTasks(options, this, {
@@ -229,17 +219,21 @@ export class Member implements MemberView {
       onTakenOver: () => void publisher.published.then(() => state.startCopies()),
       checkpointed: () => publisher.published.then(() => state.machine.state.buffer.flush()),
     });
-    this.etcdPeers = new EtcdPeers({
-      ...ports,
-      member: this,
-      events,
-      confState: () => this.raft.confState,
-    });
+    this.etcdPeers = new EtcdPeers({ ...ports, member: this, raft: this.raft.status, events });
     this.etcdComparison = this.#newComparison(options, ports);
     const outvoted = this.#whenOutvoted();
     this.published = publisher.applied
       .then(() => this.divergence.start(this.tasks.periodic))
       .then(() => Promise.race([publisher.published, outvoted]));
+  }
+
+  #newPublisher(options: MemberOptions, ports: Omit<PublisherPorts, 'checkNewVoter'>): Publisher {
+    const settings = { ...options, requestTimeoutMs: requestTimeoutMs(options) };
+    const checkNewVoter = (): Promise<void> => this.etcdPeers.checkNewVoter();
+    const publisher = new Publisher(settings, this, { ...ports, checkNewVoter });
+    this.events.reconfigured.on(() => publisher.reconfigured());
+    this.events.stateReplaced.on(() => publisher.stateReplaced());
+    return publisher;
   }
 
   #newComparison(options: MemberOptions, ports: MemberPorts): EtcdComparison {

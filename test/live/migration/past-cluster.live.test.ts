@@ -69,7 +69,7 @@ describe('clusters with a past', { skip: oldEtcdsSkipReason(), concurrency: 2 },
     const { a, b, c, hosts } = await clusterWithPast(t);
     const trial = await newHost(t, 'trial');
     await a.ctl(ROOT, 'member', 'add', 'trial', '--learner', `--peer-urls=${trial.peerUrl}`);
-    const initial = `--initial-cluster=${[...hosts, trial].map((one) => `${one.name}=${one.peerUrl}`)},b=http://localhost:${b.peerPort}`;
+    const initial = `--initial-cluster=${[...hosts, trial].map((one) => `${one.name}=${one.peerUrl}`).join()},b=http://localhost:${b.peerPort}`;
     const learner = await trial.launch(
       'etcd-ts',
       [],

@@ -19,7 +19,7 @@ import { VotersHash } from './voters-hash.ts';
 
 export interface EtcdPeersPorts extends Pick<PeerHealthPorts, 'readAtPeer'> {
   readonly member: MemberView;
-  readonly confState: () => ConfState;
+  readonly raft: { readonly confState: ConfState };
   readonly etcdQueries?: EtcdQueries | undefined;
   readonly remoteHashes: RemoteHashes;
   readonly events: MemberEvents;
@@ -108,7 +108,7 @@ export class EtcdPeers {
    * has changed the list meanwhile, the leader's must be equal.
    */
   async #checkRows(queries: EtcdQueries): Promise<void> {
-    const { member, readAtPeer, confState, events, logger } = this.#ports;
+    const { member, readAtPeer, raft, events, logger } = this.#ports;
     const leader = member.cluster.member(member.raft.leader);
     if (leader === undefined || member.health.peers.get(leader.id)?.runsEtcd !== true) return;
     if (!(await catchUp(member))) return;
@@ -117,8 +117,8 @@ export class EtcdPeers {
     if (listed === undefined || !(await catchUp(member)) || member.cluster.members !== before)
       return;
     this.#hasCheckedRows = true;
-    const { learners } = confState();
-    const current = idsIn(confState());
+    const { learners } = raft.confState;
+    const current = idsIn(raft.confState);
     const corrected = listed.filter(
       (row) =>
         current.has(row.id) &&

@@ -8,7 +8,7 @@
 
 import { defined } from '../../../base/assert.ts';
 import type { LogIndex, MemberId, Term } from '../../../base/ids.ts';
-import { type ConfState, type Message, MessageType, type Snapshot } from '../../../pb/index.ts';
+import { type Message, MessageType, type Snapshot } from '../../../pb/index.ts';
 import {
   NO_MEMBER,
   RAFT_DEFAULTS,
@@ -141,10 +141,6 @@ export class MemberNode {
 
   get appliedIndex(): LogIndex {
     return this.#ports.raft.appliedIndex;
-  }
-
-  get confState(): ConfState {
-    return this.#ports.raft.confState;
   }
 
   /** Size of the in-memory raft log. */

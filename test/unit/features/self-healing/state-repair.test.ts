@@ -26,9 +26,16 @@ function outvotedMember(intervalMs = INTERVAL_MS) {
     const isConfirmed = world.hash === MAJORITY_HASH;
     const [agreeing, differing] = isConfirmed ? [[LEADER, 3n], []] : [[], [LEADER, 3n]];
     const comparison = {
-      ...{ isConfirmed, agreeing, differing, differingVoters: differing },
-      ...{ outvotedBy: differing, donors: differing, voters: [OWN, LEADER, 3n] },
-      ...{ evidence: 'hashes' as const, sightings: new Map(), hashes: new Map() },
+      isConfirmed,
+      agreeing,
+      differing,
+      differingVoters: differing,
+      outvotedBy: differing,
+      donors: differing,
+      voters: [OWN, LEADER, 3n],
+      evidence: 'hashes' as const,
+      sightings: new Map(),
+      hashes: new Map(),
     };
     verdict.current = afterComparison(verdict.current, comparison);
     return comparison;

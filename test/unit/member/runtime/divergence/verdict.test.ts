@@ -55,8 +55,15 @@ describe('the transitions of the verdict', () => {
   for (const [name, shown, expected] of rows)
     it(name, () => {
       const comparison: Comparison = {
-        ...{ evidence: 'hashes', voters: [1n, 2n, 3n], sightings: new Map(), isConfirmed: false },
-        ...{ outvotedBy: [], agreeing: [], differing: [], differingVoters: [], ...shown },
+        evidence: 'hashes',
+        voters: [1n, 2n, 3n],
+        sightings: new Map(),
+        isConfirmed: false,
+        outvotedBy: [],
+        agreeing: [],
+        differing: [],
+        differingVoters: [],
+        ...shown,
       };
       assert.equal(
         statesAfter((verdict) => afterComparison(verdict, comparison)),
