@@ -55,6 +55,14 @@ async function counting(t: TestContext, founders = 3) {
   };
 }
 
+/** A follower that is slower than the other gets the commit index at another time, which changes the counts. */
+function removeJitter({ machines, network }: Awaited<ReturnType<typeof start>>['sim']): void {
+  for (const { host, process } of machines) {
+    process.log.drawSyncMs = () => 1;
+    for (const to of machines) network.setQuality(host, to.host, { ...GOOD_LINK, jitterMs: 0 });
+  }
+}
+
 it('an idle second: ten heartbeats, a ping of each member, a health request for each peer, and no sync', async (t) => {
   const { sim, messages, disk } = await counting(t);
   await sim.pass(1000);
@@ -70,12 +78,7 @@ it('an idle second: ten heartbeats, a ping of each member, a health request for 
 
 it('a lone put: three messages for each follower, one WAL sync, and a prompt backend commit', async (t) => {
   const { sim, messages, disk, put } = await counting(t);
-  // A follower that is slower than the other gets the commit index before it has responded.
-  for (const { host, process } of sim.machines) {
-    process.log.drawSyncMs = () => 1;
-    for (const to of sim.machines)
-      sim.network.setQuality(host, to.host, { ...GOOD_LINK, jitterMs: 0 });
-  }
+  removeJitter(sim);
   await sim.settled(put());
   await sim.pass(120);
   assert.deepEqual(disk(), [1, 1]);
@@ -99,6 +102,7 @@ for (const [bytes, commits] of [
 
 it('NODE-I21: power is lost before the backend has a put -> a member without a quorum still has it', async (t) => {
   const { sim, disk, put, leader } = await counting(t);
+  removeJitter(sim);
   for (let count = 0; count < 2; count++) {
     await sim.settled(put());
     await sim.pass(200);
