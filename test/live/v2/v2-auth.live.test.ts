@@ -76,3 +76,23 @@ it('API-I24 V2-I6 v2 auth is enabled -> no member, thread, console or older watc
   assert.match(await atConsole('ticket'), /snapshot denied/);
   await cluster.equalHash();
 });
+
+it('v3 auth is enabled -> as in etcd, the v2 API changes no member', async (t) => {
+  const cluster = await LiveCluster.start(1, { flags: ['--enable-v2', '--bcrypt-cost=4'] });
+  t.after(() => cluster.dispose());
+  const url = `http://${cluster.members[0]?.endpoint}`;
+  const api = jsonApi(url);
+  await api('auth/user/add', { name: 'root', password: 'pw' });
+  await api('auth/user/grant', { user: 'root', role: 'root' });
+  await api('auth/enable');
+  const list = async () => (await fetch(`${url}/v2/members`)).text();
+  const before = await list();
+  const [{ id }] = (JSON.parse(before) as { members: [{ id: string }] }).members;
+  const body = JSON.stringify({ peerURLs: [`http://127.0.0.1:${await freePort()}`] });
+  const headers = { 'content-type': 'application/json' };
+  for (const [method, path] of Object.entries({ PUT: `/${id}`, DELETE: '/123', POST: '' })) {
+    const response = await fetch(`${url}/v2/members${path}`, { method, headers, body });
+    assert.equal(response.status, 500, method);
+  }
+  assert.equal(await list(), before);
+});

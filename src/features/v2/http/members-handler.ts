@@ -23,14 +23,13 @@ export interface MembersExchange {
   readonly name: string;
 }
 
+type Member = Pick<MemberView, 'auth' | 'cluster' | 'raft' | 'reconfiguration'>;
+
 export class MembersHandler {
-  readonly #member: Pick<MemberView, 'cluster' | 'raft' | 'reconfiguration'>;
+  readonly #member: Member;
   readonly #callers: Pick<V2Callers, 'isRoot'>;
 
-  constructor(
-    member: Pick<MemberView, 'cluster' | 'raft' | 'reconfiguration'>,
-    callers: Pick<V2Callers, 'isRoot'>,
-  ) {
+  constructor(member: Member, callers: Pick<V2Callers, 'isRoot'>) {
     this.#member = member;
     this.#callers = callers;
   }
@@ -50,15 +49,18 @@ export class MembersHandler {
 
   #change(exchange: MembersExchange): void {
     const { request, response } = exchange;
+    // v3 auth reserves the membership for its root, whom no v2 caller can be. The response is etcd's.
+    const unlessV3Auth = (change: () => void): void =>
+      this.#member.auth.isEnabled ? sendServerError(response) : change();
     switch (request.method) {
       case 'POST':
-        return this.#withUrls(exchange, (urls) => this.#add(response, urls));
+        return this.#withUrls(exchange, (urls) => unlessV3Auth(() => this.#add(response, urls)));
       case 'PUT':
         return this.#withMember(exchange, (id) =>
-          this.#withUrls(exchange, (urls) => this.#update(response, id, urls)),
+          this.#withUrls(exchange, (urls) => unlessV3Auth(() => this.#update(response, id, urls))),
         );
       case 'DELETE':
-        return this.#withMember(exchange, (id) => this.#remove(response, id));
+        return this.#withMember(exchange, (id) => unlessV3Auth(() => this.#remove(response, id)));
       default:
         return rejectMethod(response, 'HEAD,GET,POST,PUT,DELETE');
     }
@@ -122,7 +124,7 @@ export class MembersHandler {
     if (code === 'MEMBERSHIP_ID_EXISTS') sendV2Message(response, 409, 'membership: ID exists');
     else if (code === 'MEMBERSHIP_PEER_URL_EXISTS')
       sendV2Message(response, 409, 'membership: peerURL exists');
-    else sendV2Message(response, 500, 'Internal Server Error');
+    else sendServerError(response);
   }
 
   /** Calls `next` with the member ID in the path, or sends an error if it is invalid. */
@@ -154,6 +156,10 @@ export class MembersHandler {
 
 function memberJson({ id, name, peerURLs, clientURLs }: ClusterMember): string {
   return goJson({ id: hexId(id), name, peerURLs, clientURLs });
+}
+
+function sendServerError(response: ServerResponse): void {
+  sendV2Message(response, 500, 'Internal Server Error');
 }
 
 function sendNoSuchMember(response: ServerResponse, id: string): void {
