@@ -12,7 +12,7 @@ export function denialReason({ code, message }: RpcFailure): string {
 
 export interface Revocation {
   readonly denial: RpcFailure;
-  /** The stream has no user, but its client may have credentials that it did not need so far. */
+  /** The stream has not logged in, but its client may have credentials that it did not need so far. */
   readonly isAnonymous: boolean;
   /** No watcher of the stream remains. */
   readonly isTotal: boolean;

@@ -65,6 +65,8 @@ class WatchCall implements OpenWatch, ReviewedStream {
   #isClosed = false;
   /** The user whose permissions the watchers need; empty if anonymous, undefined before the first. */
   #username: string | undefined;
+  /** False if all watchers are from a time without auth, when a client sends no password. */
+  #isIdentified = false;
   /** Created for the first spooled response. */
   #sender: SpooledSender | undefined;
   /** Set during backpressure. Called on drain, to record the wait in the metrics. */
@@ -131,8 +133,9 @@ class WatchCall implements OpenWatch, ReviewedStream {
     }
     if (error !== undefined) {
       const denial = rpcFailure(error);
-      const isAnonymous = this.#username === '';
+      const isAnonymous = !this.#isIdentified;
       const failure = failureForRevocation(this.#call, { denial, isAnonymous, isTotal });
+      if (failure !== undefined && isAnonymous) yield* this.#stream.passCompaction();
       if (failure !== undefined) return this.#fail(failure);
       for (const id of denied) yield this.#stream.revoke(id, denialReason(denial));
     }
@@ -143,6 +146,7 @@ class WatchCall implements OpenWatch, ReviewedStream {
   /** A name is kept while auth is disabled, so that the watchers can outlast that. */
   #noteUser({ username }: Identity): void {
     const { access, callers } = this.#ports;
+    this.#isIdentified ||= username !== '';
     const name = username || (this.#username ?? callers.certificateUser(this.#call));
     if (name === this.#username) return;
     if (this.#username !== undefined) access.remove(this.#username, this);

@@ -1,4 +1,4 @@
-import { assert } from '../../base/assert.ts';
+import { assert, defined } from '../../base/assert.ts';
 import { latin1 } from '../../base/bytes.ts';
 import type { Revision } from '../../base/ids.ts';
 import { FilterType, type WatchCreateRequest, type WatchRequest } from '../../pb/index.ts';
@@ -55,8 +55,8 @@ export class WatchStream implements StreamPort {
   readonly #onClose: (stream: WatchStream) => void;
   readonly #watchers = new Map<WatchId, Watcher>();
   #isFull = false;
-  /** Set by {@link hold}. A held stream is full. */
-  #isHeld = false;
+  /** The revision at the last {@link hold}, until its release. A held stream is full. */
+  #heldAt: Revision | undefined = undefined;
   #pendingEvents = 0;
   #isClosed = false;
   /** Where the search for a free id starts. */
@@ -146,24 +146,40 @@ export class WatchStream implements StreamPort {
   /** Makes the stream full until {@link release}, so that it gets no event of a later commit. */
   hold(): void {
     this.#commits.release();
-    this.#isHeld = true;
+    this.#heldAt = this.#groups.revision;
     this.#updateFull();
   }
 
   /** Ends the hold. The caller should retry its pending requests, and run the next catch-up pass. */
   release(): void {
-    this.#isHeld = false;
+    this.#heldAt = undefined;
     this.#updateFull();
   }
 
   /** Cancels a watcher of a held stream on the server's behalf, and frees its ID. */
   revoke(watchId: WatchId, cancelReason: string): void {
-    assert(this.#isHeld, 'watch stream: only a watcher of a held stream may be revoked');
+    assert(this.#heldAt !== undefined, 'watch stream: only a held stream may revoke a watcher');
     this.#cancel(watchId, cancelReason);
   }
 
+  /**
+   * Before a held stream ends for its client to resume it: notifies each quiet watcher that would
+   * resume at a compacted revision, even if it has not requested progress. One step for each watcher.
+   */
+  *passCompaction(): Generator<void> {
+    const heldAt = defined(this.#heldAt, 'watch stream: only a held stream may pass a compaction');
+    const { compactRevision } = this.#history();
+    for (const { id, state, next, resumeRevision } of this.#watchers.values()) {
+      const reached = state === 'synced' ? heldAt : Math.min(heldAt, next - 1);
+      if (state !== 'compacted' && resumeRevision < compactRevision && reached >= resumeRevision)
+        this.#send(this.#encoder.control(reached, { watchId: id }));
+      yield;
+    }
+    this.#backlog.flush();
+  }
+
   #updateFull(): void {
-    this.#isFull = this.#isHeld || !this.#backlog.hasRoom(this.size);
+    this.#isFull = this.#heldAt !== undefined || !this.#backlog.hasRoom(this.size);
     this.#groups.queue.update(this);
   }
 

@@ -129,6 +129,11 @@ export class WatchFeed implements WatcherOwner {
     return next >= this.#next && !isDelayed;
   }
 
+  /** The follower's `next`, or a later revision up to which its keys are known to be unchanged. */
+  resumeRevisionOf({ next }: Follower): Revision {
+    return next < this.#next ? next : Math.max(next, this.#watchers.current?.next ?? 0);
+  }
+
   add(follower: Follower): void {
     follower.feed = this;
     this.#buffer.add(follower);
@@ -184,6 +189,8 @@ export class WatchFeed implements WatcherOwner {
   onCancelled(watcher: UpstreamWatcher, response: WatchResponse): void {
     if (watcher === this.#watchers.candidate) return this.#abandon(watcher);
     const followers = [...this.followers];
+    if (response.compactRevision === 0)
+      for (const follower of followers) follower.next = this.resumeRevisionOf(follower);
     for (const follower of followers) this.#detach(follower);
     this.#close();
     for (const follower of followers) {

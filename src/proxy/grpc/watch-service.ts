@@ -146,13 +146,27 @@ class WatchCall {
 
   /** The member has cancelled the upstream watcher, because its user may no longer read the keys. */
   revoke(watcher: ClientWatcher, reason: Partial<WatchResponse>): void {
+    const isAnonymous = !hasToken(this.metadata);
     const failure = failureForRevocation(this.#call, {
       denial: failureOf('AUTH_PERMISSION_DENIED'),
-      isAnonymous: !hasToken(this.metadata),
+      isAnonymous,
       isTotal: this.#watchers.size === 1,
     });
-    if (failure === undefined) this.end(watcher, reason);
-    else this.fail(failure);
+    if (failure === undefined) return this.end(watcher, reason);
+    if (isAnonymous) this.#notifyQuietWatchers();
+    this.fail(failure);
+  }
+
+  /** Before the stream ends: a client resumes after a watcher's last event, which may be compacted. */
+  #notifyQuietWatchers(): void {
+    // Sends the events that were held back.
+    this.progress.advanceTo(0);
+    for (const [watchId, watcher] of this.#watchers) {
+      const next = watcher.feed?.resumeRevisionOf(watcher) ?? watcher.next;
+      const header = { ...this.#lastHeader, revision: next - 1 };
+      if (next > watcher.afterEvents) this.#send(WatchResponse.create({ header, watchId }));
+    }
+    this.#backlog.flush();
   }
 
   recordHeader(update: WatchUpdate): void {
@@ -314,6 +328,8 @@ class ClientWatcher implements Follower, NotifiedWatcher {
   feed: WatchFeed | undefined = undefined;
   at = 0;
   next: Revision;
+  /** `next`, as it was after the creation or the last events. */
+  afterEvents: Revision;
   readonly id: bigint;
   readonly startRevision: Revision;
   readonly wantsProgress: boolean;
@@ -333,6 +349,7 @@ class ClientWatcher implements Follower, NotifiedWatcher {
     this.id = options.id;
     this.startRevision = startRevision;
     this.next = startRevision === 0 ? options.revision + 1 : startRevision;
+    this.afterEvents = this.next;
     this.wantsProgress = progressNotify;
   }
 
@@ -350,6 +367,7 @@ class ClientWatcher implements Follower, NotifiedWatcher {
     if (update.last + 1 < from) return;
     const isNews = update.last >= from;
     this.next = update.last + 1;
+    if (isNews && !update.isProgress) this.afterEvents = this.next;
     client.recordHeader(update);
     if (update.isProgress) client.progress.onProgress(this, update, isNews);
     else if (isNews) client.progress.onEvents(this, update, update.messages(this.id, from));

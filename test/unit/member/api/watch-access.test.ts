@@ -154,7 +154,7 @@ describe('API-I23: a watcher whose user loses the permission', () => {
   it('auth is enabled -> anonymous watchers are cancelled, and those of a user from before continue', async () => {
     const users = await usersMember();
     const known = watch(users, 'u', ['u']);
-    await users.send('Auth/AuthDisable', pb.AuthDisableRequest);
+    await users.as('root').send('Auth/AuthDisable', pb.AuthDisableRequest);
     create(known, 'x');
     const [anonymous, go] = [
       watch(users, undefined, ['u']),
@@ -167,6 +167,40 @@ describe('API-I23: a watcher whose user loses the permission', () => {
     assert.deepEqual(seen(anonymous), [`0: ${empty}`]);
     assert.deepEqual(seen(known), [`1: ${DENIED}`, 'after']);
     assert.deepEqual([seen(go), go.failure?.code], [[], 'Unavailable']);
+  });
+
+  it('auth is enabled, and a certificate does not permit the watch -> the Go client may still log in', async () => {
+    const users = await usersMember();
+    await users.as('root').send('Auth/AuthDisable', pb.AuthDisableRequest);
+    const streams = ['no-user', 'u'].map((clientCommonName) => {
+      const stream = Object.assign(watch(users, undefined, [], GO_CLIENT), { clientCommonName });
+      create(stream, 'u');
+      return stream;
+    });
+    await users.as().send('Auth/AuthEnable', pb.AuthEnableRequest);
+    await users.sim.pass(100);
+    assert.deepEqual(
+      streams.map(({ failure }) => failure?.code),
+      ['Unavailable', undefined],
+    );
+  });
+
+  it('auth is enabled after a compaction -> the Go client is told a revision at which its quiet watcher can resume', async () => {
+    const users = await usersMember();
+    await users.as('root').send('Auth/AuthDisable', pb.AuthDisableRequest);
+    const stream = watch(users, undefined, ['quiet', 'u'], GO_CLIENT);
+    for (const key of ['x', 'x', 'u']) await write(users, key, 'before');
+    const revision = users.sim.member.store.currentRevision;
+    assert.equal(await users.send('KV/Compact', pb.CompactionRequest, { revision }), 'OK');
+    stream.take();
+    await users.as().send('Auth/AuthEnable', pb.AuthEnableRequest);
+    await users.sim.pass(100);
+    const responses = stream.take().map((bytes) => pb.WatchResponse.decode(bytes));
+    assert.deepEqual(
+      responses.map(({ watchId, header, canceled }) => [watchId, header?.revision, canceled]),
+      [[0n, revision, false]],
+    );
+    assert.equal(stream.failure?.code, 'Unavailable');
   });
 
   it("etcd's Go client -> its stream fails with the error, unless that would end a permitted watcher", async () => {

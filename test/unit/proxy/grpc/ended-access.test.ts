@@ -1,7 +1,13 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { utf8Bytes } from '../../../../src/base/utf8.ts';
-import { AuthService, AuthUserDeleteRequest, KVService } from '../../../../src/pb/index.ts';
+import {
+  AuthDisableRequest,
+  AuthEnableRequest,
+  AuthService,
+  AuthUserDeleteRequest,
+  KVService,
+} from '../../../../src/pb/index.ts';
 import { usersMember } from '../../../support/core/auth/sim-users.ts';
 import { ProxyBench } from '../../../support/proxy/proxy-bench.ts';
 import { FakeUnaryCall } from '../../../support/server/fake-calls.ts';
@@ -71,4 +77,27 @@ describe('PROXY-I5 a user is deleted at the member', () => {
     await deleteUser();
     await assert.rejects(get('u'), /invalid auth token/);
   });
+});
+
+it('auth is enabled -> the Go client is told a recent revision for its quiet watcher, and resumes it there', async () => {
+  const { users, bench } = await started();
+  await users.as('root').send('Auth/AuthDisable', AuthDisableRequest);
+  const client = bench.watcher({ 'client-api-version': '3.5' });
+  const quiet = await client.watch('quiet');
+  await client.watch('x');
+  const other = await client.watch('also quiet');
+  for (const value of ['1', '2']) await users.told(put(users.sim, 'x', value));
+  const revision = users.sim.member.store.currentRevision;
+  await bench.wait(4000);
+  await users.as().send('Auth/AuthEnable', AuthEnableRequest);
+  await bench.wait(100);
+  client.read();
+  const notifications = client.responses.filter(
+    ({ created, events }) => !created && events.length === 0,
+  );
+  assert.deepEqual(
+    notifications.map(({ watchId, header }) => [watchId, header?.revision]),
+    [quiet, other].map(({ watchId }) => [watchId, revision]),
+  );
+  assert.equal(client.call.failure?.code, 'Unavailable');
 });
