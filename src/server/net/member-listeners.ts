@@ -21,7 +21,7 @@ import {
   type Traffic,
 } from '../../member/config/listen-points.ts';
 import { isLoopback, type MemberUrl } from '../../member/config/member-url.ts';
-import type { CertificateFiles } from '../../member/config/tls/tls-config.ts';
+import type { CertificateFiles, TlsConfig } from '../../member/config/tls/tls-config.ts';
 import type { NamedLogger } from '../platform/logging/logger.ts';
 import { nodeGzip } from '../platform/node-gzip.ts';
 import { realClock, realScheduler } from '../platform/real-ports.ts';
@@ -281,8 +281,15 @@ export function servesClientsOnPeerPorts(config: Config): boolean {
   if (!comparable.every(isSecure)) return true;
   const hasClientMtls = clientTls?.requiresClientCert === true;
   const hasPeerMtls = peerTls.accepting?.requiresClientCert === true;
-  return listenPeerUrls.every(isSecure) && (hasPeerMtls || !hasClientMtls);
+  if (!listenPeerUrls.every(isSecure) || (hasClientMtls && !hasPeerMtls)) return false;
+  return RESTRICTIONS.every((has) => !has(clientTls) || has(peerTls.accepting));
 }
+
+/** The ways in which a port rejects some of the certificates that its CA has signed. */
+const RESTRICTIONS: readonly ((tls: TlsConfig | undefined) => boolean)[] = [
+  (tls) => tls !== undefined && tls.crlFile !== '',
+  (tls) => tls !== undefined && tls.allowedCommonNames.length + tls.allowedHostnames.length > 0,
+];
 
 /** Who can connect: 0 for the users that a socket's file admits, 1 for all local users, 2 for other hosts. */
 function reachOf(url: MemberUrl): number {

@@ -78,6 +78,26 @@ describe('servesClientsOnPeerPorts: only if that does not bypass client TLS', ()
     });
   }
 
+  for (const [restrictions, isServed] of [
+    ['--client-crl-file=crl', false],
+    ['--client-crl-file=crl --peer-crl-file=crl', true],
+    ['--client-cert-allowed-cn=app', false],
+    ['--client-cert-allowed-hostname=app --peer-crl-file=crl', false],
+    ['--client-cert-allowed-hostname=app --peer-cert-allowed-cn=member', true],
+  ] as const) {
+    it(`both ports verify certificates, ${restrictions} -> ${isServed}`, async () => {
+      const argv = [
+        '--advertise-client-urls=http://localhost:1',
+        '--listen-client-urls',
+        ...CLIENTS.mutual,
+        '--listen-peer-urls',
+        ...PEERS.mutual,
+        ...restrictions.split(' '),
+      ];
+      assert.equal(servesClientsOnPeerPorts((await load({ argv })).config), isServed);
+    });
+  }
+
   it('--root-password-file -> false, since auth may not be enabled yet', async () => {
     const { config } = await load({ argv: ['--root-password-file=password'] });
     assert.equal(servesClientsOnPeerPorts(config), false);
