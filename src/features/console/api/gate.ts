@@ -38,7 +38,7 @@ export function closedReason(
 
 type GateConfig = Pick<
   Config,
-  'console' | 'clientTls' | 'listenClientUrls' | 'listenClientHttpUrls'
+  'console' | 'clientTls' | 'listenClientUrls' | 'listenClientHttpUrls' | 'enableGrpcGateway'
 >;
 
 const LOOPBACK = /^(?:localhost|127(?:\.\d+){3}|\[::1\])(?::\d+)?$/i;
@@ -57,7 +57,9 @@ export class Gate {
     this.#asksForCertificates = config.clientTls?.requiresClientCert === true;
     // One process gives all its sockets the same owner and mode, so only their directories differ.
     const sockets = config.console.urls.filter((url) => 'path' in url);
-    this.#clientUrls = [...config.listenClientUrls, ...config.listenClientHttpUrls].filter(
+    // Without the gateway, an HTTP-only URL serves no v3 keys.
+    const httpUrls = config.enableGrpcGateway ? config.listenClientHttpUrls : [];
+    this.#clientUrls = [...config.listenClientUrls, ...httpUrls].filter(
       (url) => !('path' in url) || sockets.every((own) => directoryOf(own) === directoryOf(url)),
     );
   }

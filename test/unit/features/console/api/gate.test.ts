@@ -28,6 +28,11 @@ const CASES: [flags: string, visitor: keyof typeof VISITS, Admission][] = [
   [clients('unix:///run/etcd/client'), 'local', 'denied'],
   [clients('unix:///run/etcd/client,http://127.0.0.1:1'), 'local', 'trusted'],
   [`${clients('unix:///run/c')} --listen-client-http-urls=http://127.0.0.1:1`, 'local', 'trusted'],
+  [
+    `${clients('unix:///run/c')} --listen-client-http-urls=http://127.0.0.1:1 --enable-grpc-gateway=false`,
+    'local',
+    'denied',
+  ],
   [`${clients('unix:///run/etcd/c')} ${consoles('unix:///run/etcd/web')}`, 'socket', 'trusted'],
   [`${clients('unix:///run/etcd/c')} ${consoles('unix:///run/web')}`, 'socket', 'denied'],
   [`${clients('unixs:///run/c')} ${MTLS}`, 'local certificate', 'denied'],
