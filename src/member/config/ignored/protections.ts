@@ -5,6 +5,7 @@
 import { ConfigError } from '../errors.ts';
 import type { FlagName, FlagValues } from '../flag-table.ts';
 import { isSecure } from '../listen-points.ts';
+import type { MemberUrl } from '../member-url.ts';
 import type { Assignment } from '../sources/assignment.ts';
 import { peerTls } from '../tls/peer-tls-config.ts';
 import { isChanged } from '../unbuilt.ts';
@@ -36,8 +37,17 @@ function admitsMore(wanted: readonly string[], used: readonly string[]): boolean
   return !admitsAll(wanted) && (admitsAll(used) || used.some((name) => !wanted.includes(name)));
 }
 
+/** Whether `used` has a URL without TLS, although `wanted` has none, or has TLS where `used` has none. */
+function lacksTls(wanted: readonly MemberUrl[], used: readonly MemberUrl[]): boolean {
+  if (!wanted.some(isSecure) || used.every(isSecure)) return false;
+  return wanted.every(isSecure) || !used.some(isSecure);
+}
+
 const PROTECTIONS: Protections = {
-  'listen-client-urls': (urls, { client }) => urls.some(isSecure) && client === 'plain',
+  'listen-client-urls': (urls, { values }) => lacksTls(urls, values['listen-client-urls']),
+  'listen-client-http-urls': (urls, { values }) =>
+    lacksTls(urls, values['listen-client-http-urls']),
+  'listen-console-urls': (urls, { values }) => lacksTls(urls, values['listen-console-urls']),
   'cert-file': (_, { client }) => client === 'plain',
   'key-file': (_, { client }) => client === 'plain',
   'auto-tls': (isOn, { client }) => isOn && client === 'plain',
@@ -50,7 +60,8 @@ const PROTECTIONS: Protections = {
   'client-cert-allowed-hostname': (names, { values }) =>
     admitsMore(names, values['client-cert-allowed-hostname']),
 
-  'listen-peer-urls': (urls, { peer }) => urls.some(isSecure) && peer === 'plain',
+  'listen-peer-urls': (urls, { peer, values }) =>
+    peer !== 'unused' && lacksTls(urls, values['listen-peer-urls']),
   'peer-cert-file': (_, { peer }) => peer === 'plain',
   'peer-key-file': (_, { peer }) => peer === 'plain',
   'peer-auto-tls': (isOn, { peer }) => isOn && peer === 'plain',

@@ -92,6 +92,38 @@ const STOPPED: readonly (readonly [Given, string, string])[] = [
   [{ yaml: `${PEER_MTLS}  allowed-cn: [a, b]`, flags: '--peer-cert-allowed-cn=a' }, 'cn', PEER],
   [{ yaml: BACKUP, env: 'ETCD_BACKUP_AGE_RECIPIENTS=a' }, 'RECIPIENTS', 'in etcd.yaml'],
   [{ yaml: '', flags: '--cors=https://a:443' }, '--cors', 'cors'],
+  [
+    {
+      yaml: MTLS.replace(':2379', ':2379,http://0.0.0.0:4001'),
+      env: 'ETCD_LISTEN_CLIENT_URLS=https://127.0.0.1:2379',
+    },
+    'ETCD_LISTEN_CLIENT_URLS',
+    'listen-client-urls',
+  ],
+  [
+    {
+      yaml: PEER_MTLS.replace(':2380', ':2380,http://0.0.0.0:7001'),
+      flags: '--listen-peer-urls=https://127.0.0.1:2380',
+    },
+    '--listen-peer-urls',
+    'listen-peer-urls',
+  ],
+  [
+    {
+      yaml: `${MTLS}listen-client-http-urls: http://0.0.0.0:1`,
+      flags: '--listen-client-http-urls=https://0.0.0.0:1',
+    },
+    '--listen-client-http-urls',
+    'listen-client-http-urls',
+  ],
+  [
+    {
+      yaml: `${TLS}listen-console-urls: http://0.0.0.0:1`,
+      env: 'ETCD_LISTEN_CONSOLE_URLS=https://0.0.0.0:1',
+    },
+    'ETCD_LISTEN_CONSOLE_URLS',
+    'listen-console-urls',
+  ],
   // A file that is not loaded, and a flag that became a value.
   [{ flags: '--config=other.yaml' }, '--config does not load other.yaml', '--config-file'],
   [{ env: 'ETCD_CONFIGFILE=other.yaml' }, 'ETCD_CONFIGFILE does not load', '--config-file'],
