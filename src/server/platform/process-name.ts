@@ -25,7 +25,9 @@ export function nameProcess(command: 'etcd' | 'etcdutl'): void {
   try {
     // The title overwrites the original command line, and a longer one would lose its last flag.
     const fits = Buffer.byteLength(title) < readFileSync('/proc/self/cmdline').length;
-    if (fits) process.title = title;
+    // A short password grows when it is redacted, and must be hidden even at that price.
+    const hasPassword = args.join() !== process.argv.slice(2).join();
+    if (fits || hasPassword) process.title = title;
     writeFileSync('/proc/self/comm', name);
   } catch {
     // Without /proc, none of those tools works.

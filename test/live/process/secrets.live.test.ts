@@ -52,6 +52,17 @@ describe('passwords', () => {
     }
   });
 
+  it('shorter than their replacement: not in a process list without room to spare, as for the executable', async () => {
+    const module = JSON.stringify(join(ROOT, 'dist/src/server/platform/process-name.js'));
+    const script = `
+      const line = () => fs.readFileSync('/proc/self/cmdline', 'utf8');
+      const login = process.argv.at(-1);
+      process.argv = ['', 'etcdutl', login, 'x'.repeat(line().length - login.length - 10)];
+      import(${module}).then(({ nameProcess }) => (nameProcess('etcdutl'), console.log(line())));`;
+    const { stdout } = await run(process.execPath, ['--eval', script, '--', '--user=root:pw']);
+    assert.match(stdout, /^etcdutl --user=root:xxxxx /);
+  });
+
   it('in the errors of a member, a proxy and etcdutl-ts', async (t) => {
     const folder = temporaryFolder();
     t.after(() => rmSync(folder, { recursive: true }));
