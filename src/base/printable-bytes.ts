@@ -23,3 +23,8 @@ export function printableBytes(bytes: Uint8Array): string {
 function escaped(byte: number): string {
   return `\\x${byte.toString(16).padStart(2, '0')}`;
 }
+
+/** {@link printableBytes} for a text that a client has chosen. */
+export function printableText(text: string): string {
+  return printableBytes(utf8Bytes(text));
+}

@@ -43,7 +43,8 @@ export async function runEtcdutl(
     }
     checkCall(command, flags);
   } catch (error) {
-    return reportUsageError(host, error, `${usage}\n`);
+    const { code } = reportUsageError(host, error, `${usage}\n`);
+    return { code: command.failureCode ?? code };
   }
   return run(host, { command, flags, ports });
 }
@@ -87,7 +88,7 @@ async function run(
   const logger = commandLogger(printError);
   const files = progress?.counting(ports.files) ?? ports.files;
   try {
-    await command.run?.({
+    const code = await command.run?.({
       args: flags.args,
       flags: flags.values,
       environment: host.environment ?? {},
@@ -100,11 +101,12 @@ async function run(
       describe: (topic) => describe(host, topic),
       printer: () => printerOf(flags.values.text('write-out')),
     });
-    return SUCCESS;
+    return typeof code === 'number' ? { code } : SUCCESS;
   } catch (error) {
     if (!(error instanceof CodedError)) throw error;
     printError(`Error: ${errorText(error)}\n${hintLine(error)}`);
-    return { code: error instanceof CommandError ? error.exitCode : ExitCode.error };
+    const code = error instanceof CommandError ? error.exitCode : ExitCode.error;
+    return { code: command.failureCode ?? code };
   } finally {
     progress?.end();
   }
@@ -115,7 +117,7 @@ function reportUsageError(
   { printError }: Pick<CommandHost, 'printError'>,
   error: unknown,
   advice: string,
-): Ending {
+): { readonly code: number } {
   if (!(error instanceof CommandError)) throw error;
   const text = `Error: ${error.message}\n`;
   printError(`${text}${advice}${text}${hintLine(error)}`);

@@ -1,4 +1,5 @@
 /** How a feature joins a member. `daemon/start/features.ts` opens each. */
+import type { ServiceEntry } from '../member/api/decoded-request.ts';
 import type { Config } from '../member/config/config.ts';
 import type { Member } from '../member/runtime/member.ts';
 import type { TextRequests } from '../member/runtime/peers/call-peer.ts';
@@ -25,6 +26,8 @@ export type PeerRequestHandler = (body: Uint8Array) => Promise<Uint8Array | unde
 export interface Feature {
   /** The handlers of `POST /etcd-ts/<name>` on the peer port, by name. */
   readonly peerRequests?: Readonly<Record<string, PeerRequestHandler>>;
+  /** The handlers of its gRPC methods. `member/api/methods.ts` says who may call them. */
+  readonly methods?: readonly ServiceEntry[];
   readonly metrics?: readonly Series[];
   /** Called once the member is published. Later features, and clients, wait for a returned promise. */
   start?(): Promise<void> | void;

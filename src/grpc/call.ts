@@ -20,8 +20,8 @@ export interface Call {
   readonly timeoutMs: number | undefined;
   /** `address:port` of the client. */
   readonly peer: string;
-  /** The same object for all calls of an HTTP/2 connection, if the transport has one. */
-  readonly origin?: object | undefined;
+  /** The ID of the client's connection, if its port keeps track of them. */
+  readonly connection?: string | undefined;
   /** Common name of the client's verified certificate. */
   readonly clientCommonName: string | undefined;
   /** Set if the call did not arrive on a client port. */

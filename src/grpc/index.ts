@@ -20,7 +20,7 @@ export { CallForwarder, type RelayPlan } from './relay/call-forwarder.ts';
 export { type RelayedMethod, type RelayedTable, RelayServer } from './relay/relay-server.ts';
 export { SharedMessages } from './relay/shared-messages.ts';
 export type { GrpcStream } from './served-call.ts';
-export type { CallOrigin } from './server-scope.ts';
+export type { CallMeter, CallOrigin } from './server-scope.ts';
 export { SpooledSender } from './spooled-sender.ts';
 export { RpcError, type RpcFailure, StatusCode, type StatusCodeName } from './status.ts';
 export { decodeStatusMessage } from './status-message.ts';

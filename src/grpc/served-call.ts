@@ -107,8 +107,8 @@ export abstract class ServedCall implements Call, Expiring, EndedCall {
     return this.scope.kind;
   }
 
-  get origin(): object {
-    return this.#request.from;
+  get connection(): string | undefined {
+    return this.#request.from.meter?.id;
   }
 
   get peer(): string {
@@ -198,6 +198,7 @@ export abstract class ServedCall implements Call, Expiring, EndedCall {
   markStarted(): void {
     const { counters, server } = this.scope;
     counters.started++;
+    this.#request.from.meter?.started(this.scope.path, this);
     this.#isStarted = true;
     this.startMs = server.ended.turnMs;
   }
@@ -206,6 +207,7 @@ export abstract class ServedCall implements Call, Expiring, EndedCall {
   countReceived(message: Uint8Array): void {
     this.scope.counters.receivedMessages++;
     this.scope.server.counters.receivedBytes += message.length;
+    this.#request.from.meter?.moved(message.length, undefined);
   }
 
   /** Handles an exception that escaped the handler or one of its listeners. */
@@ -260,6 +262,7 @@ export abstract class ServedCall implements Call, Expiring, EndedCall {
   #countSent(bytes: number, count = 1): void {
     this.scope.counters.sentMessages += count;
     this.scope.server.counters.sentBytes += bytes;
+    this.#request.from.meter?.moved(bytes, this.user);
   }
 
   /** Completes the call with status OK, after sending the message `last`, if there is one. */
@@ -295,6 +298,9 @@ export abstract class ServedCall implements Call, Expiring, EndedCall {
     const { counters, server } = this.scope;
     server.deadlines.remove(this);
     if (!this.#isStarted) return true;
+    // Cancelling is how a client ends a stream.
+    if (failure !== undefined && (failure !== CANCELLED || this.kind === 'unary'))
+      this.#request.from.meter?.failed(this.user);
     const number = StatusCode[failure?.code ?? 'OK'];
     counters.ended[number] = (counters.ended[number] as number) + 1;
     counters.handling?.observe(

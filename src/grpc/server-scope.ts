@@ -1,5 +1,6 @@
 /** The state that calls share per server, per method and per connection. */
 import type { Clock } from '../base/ports/clock.ts';
+import type { Call } from './call.ts';
 import type { CallCounters, MethodCounters } from './call-counters.ts';
 import type { Deadlines } from './deadlines.ts';
 import type { EndedCall, EndedCalls } from './ended-calls.ts';
@@ -34,4 +35,13 @@ export interface CallOrigin {
   readonly clientCommonName: string | undefined;
   /** Set if the call did not arrive on a client port. */
   readonly via?: 'console' | undefined;
+  readonly meter?: CallMeter | undefined;
+}
+
+/** Counts the calls of one connection. `user` is the caller, once it is known. */
+export interface CallMeter {
+  readonly id: string;
+  started(path: string, call: Pick<Call, 'metadata'>): void;
+  moved(bytes: number, user: string | undefined): void;
+  failed(user: string | undefined): void;
 }

@@ -219,6 +219,8 @@ export interface FlagOptions {
   readonly logFormat?: string | undefined;
   /** `--audit-log-path`: Path to the audit log, which has one JSON line for each client request. It is rotated as --log-rotation-config-json specifies. Empty disables. */
   readonly auditLogPath?: string | undefined;
+  /** `--audit-log-scope`: What the audit log records. "changes" leaves out reads and watches, unless they are denied. */
+  readonly auditLogScope?: 'all' | 'changes' | undefined;
   /** `--log-rotation-config-json`: Log rotation settings as JSON: maxsize (MiB per file), maxage (days to keep old files), maxbackups (number of old files), localtime (in file names) and compress (gzip). A maxage or maxbackups of 0 means no limit. */
   readonly logRotationConfigJson?: string | undefined;
   /** `--memory-budget`: Memory for which caches, buffers and threads are sized, such as 512MiB; at least 128MiB. 0 means the lower of the cgroup limit and GOMEMLIMIT, or 2GiB if neither is set. */

@@ -7,7 +7,7 @@ import { ConsoleMember } from '../support/console/console-member.ts';
 import { Visitor } from '../support/console/visitor.ts';
 import { ROOT } from '../support/processes.ts';
 
-const PAGES = ['cluster', 'keys', 'live', 'leases', 'access', 'usage', 'care', 'charts'];
+const PAGES = ['cluster', 'keys', 'live', 'leases', 'clients', 'access', 'usage', 'care', 'charts'];
 const WITH_DATA = [
   'cluster',
   'keys',
@@ -15,6 +15,7 @@ const WITH_DATA = [
   'keys//registry/pods/default/web',
   'live/@r4',
   'leases',
+  'clients',
   'access',
   'care',
   'charts',

@@ -2,9 +2,11 @@
 import { readFile } from 'node:fs/promises';
 import { InvariantError } from '../../base/assert.ts';
 import { isCorruption } from '../../base/ports/backend.ts';
+import type { ServiceMethod } from '../../grpc/index.ts';
 import { CallCounters, type ServiceTable } from '../../grpc/index.ts';
 import { Callers } from '../../member/api/callers.ts';
 import { ClientRequests } from '../../member/api/client-requests.ts';
+import { LeaseRenewers } from '../../member/api/lease-renewers.ts';
 import { LeaderWatch, OpenCalls } from '../../member/api/open-calls.ts';
 import { RateLimiter } from '../../member/api/rate-limit/rate-limiter.ts';
 import { Redirector } from '../../member/api/redirect/redirector.ts';
@@ -16,10 +18,11 @@ import { enableAuth } from '../../member/authn/root-password.ts';
 import { NO_LOGINS, type SignedTokens } from '../../member/authn/signed-tokens.ts';
 import { type Config, electionTimeoutMs } from '../../member/config/config.ts';
 import type { ReloadMeters } from '../../server/metrics-page/reload-series.ts';
+import { ConnectionTable } from '../../server/net/connection-table.ts';
 import { AuditFile } from '../../server/platform/logging/audit-file.ts';
 import type { NamedLogger } from '../../server/platform/logging/logger.ts';
 import { PasswordThreads } from '../../server/platform/passwords/password-threads.ts';
-import { realRandom, realScheduler } from '../../server/platform/real-ports.ts';
+import { realClock, realRandom, realScheduler } from '../../server/platform/real-ports.ts';
 import type { LiveSettings } from '../../server/reload/live-settings.ts';
 import type { Reloadable } from '../../server/reload/reloader.ts';
 import { openRequestLog, type RequestLog } from '../../server/request-log/request-log.ts';
@@ -33,6 +36,12 @@ export class ClientServices implements Reloadable {
   readonly autoReload: ReloadMeters = { results: { applied: 0, failed: 0 }, waiting: [] };
   readonly calls: OpenCalls = new OpenCalls();
   readonly requests: ClientRequests = new ClientRequests();
+  readonly connections: ConnectionTable = new ConnectionTable({
+    clock: realClock,
+    scheduler: realScheduler,
+  });
+  readonly featureMethods: Map<string, ServiceMethod> = new Map();
+  readonly renewers: LeaseRenewers;
   readonly counters: CallCounters;
   readonly limits: RateLimiter;
   readonly requestLog: RequestLog;
@@ -78,7 +87,10 @@ export class ClientServices implements Reloadable {
       scheduler: realScheduler,
     });
     const redirector = new Redirector(member, this.calls);
+    this.renewers = new LeaseRenewers(member);
     this.table = serviceTable(options, {
+      renewers: this.renewers,
+      featureMethods: this.featureMethods,
       member,
       limits: this.limits,
       passwords: this.passwords,
@@ -93,6 +105,7 @@ export class ClientServices implements Reloadable {
       member,
       meters,
       writeAudit,
+      connections: this.connections,
       table: withMainThreadMethods(this.table, options, { member, callers: this.callers }),
       counters: this.counters,
       requests: this.requests,
@@ -163,6 +176,7 @@ export class ClientServices implements Reloadable {
   /** Resolves when the request log and the audit log are written. */
   async close(): Promise<void> {
     this.#isClosed = true;
+    this.connections.stop();
     await Promise.all([this.requestLog.close(), this.#audit?.close(), this.#bcrypt.close()]);
   }
 

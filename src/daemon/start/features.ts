@@ -1,8 +1,9 @@
 /**
- * Opens the optional features: the v2 API, the console, self-healing and the backup. The rest of
+ * Opens the optional features: the v2 API, the console, activity, self-healing and the backup. The rest of
  * the start sees them only as `Feature`s, apart from the early hooks that `README.md` lists.
  */
 import type { RequestListener } from 'node:http';
+import { openActivity } from '../../features/activity/wiring/activity-feature.ts';
 import { openConsole } from '../../features/console/wiring/console-feature.ts';
 import type { Feature, FeatureHost } from '../../features/feature.ts';
 import { openSelfHealing } from '../../features/self-healing/wiring/self-healing-feature.ts';
@@ -54,8 +55,20 @@ export function openFeatures(joined: Joined, services: ClientServices): Features
     collect: () => threads.collect(),
   });
 
+  const activity = openActivity(host, {
+    calls: services.calls,
+    renewers: services.renewers,
+    connections: () => threads.list(),
+    closeConnection: (id) => threads.disconnect(id),
+    auditLog: () => services.settings.config.auditLog,
+  });
+
   // Self-healing starts before the backup, so that the backup saves no data that self-healing has
   // not yet compared with the peers'.
-  const all = [v2, webConsole, selfHealing, backup].filter((feature) => feature !== undefined);
+  const all = [v2, webConsole, activity, selfHealing, backup].filter(
+    (feature) => feature !== undefined,
+  );
+  for (const entry of all.flatMap(({ methods = [] }) => methods))
+    services.featureMethods.set(...entry);
   return { all, v2, serveConsole: () => webConsole.listen() };
 }

@@ -26,6 +26,7 @@ export function portHandlers(joined: Joined, opened: OpenedServices): PortHandle
     table,
     counters,
     threads,
+    connections: opened.services.connections,
     onHandlerError,
     record: requestLog.record,
     http: (grpc) =>

@@ -20,9 +20,11 @@ export interface Command extends CommandOutline {
   readonly argumentHint?: (args: readonly string[]) => string;
   /**
    * Undefined for a command that only groups others: it prints its usage. Rejects with CommandError
-   * or any other CodedError, whose text is printed.
+   * or any other CodedError, whose text is printed. May resolve to an exit code.
    */
-  readonly run?: (call: CommandCall) => Promise<void>;
+  readonly run?: ((call: CommandCall) => Promise<void>) | ((call: CommandCall) => Promise<number>);
+  /** The exit code of every failure, for a command that gives 1 another meaning. */
+  readonly failureCode?: number;
 }
 
 /** One invocation of a command: its arguments, flags and dependencies. */
@@ -49,4 +51,8 @@ export function migratePorts(ports: OfflinePorts, logger: NamedLogger): MigrateP
 export function exactly(count: number): (args: readonly string[]) => string | undefined {
   return ({ length }) =>
     length === count ? undefined : `accepts ${count} arg(s), received ${length}`;
+}
+
+export function atMostOne({ length }: readonly string[]): string | undefined {
+  return length > 1 ? `accepts at most 1 arg(s), received ${length}` : undefined;
 }

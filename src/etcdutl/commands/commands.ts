@@ -5,11 +5,14 @@ import { CLUSTER_VERSION, ETCD_VERSION } from '../../member/cluster/release.ts';
 import { backupCommand } from './backup.ts';
 import { bootstrapCommand } from './bootstrap.ts';
 import { checkCommand } from './check.ts';
+import { clientsCommand } from './clients.ts';
 import type { Command } from './command.ts';
 import { completionCommand } from './completion.ts';
 import { defragCommand } from './defrag.ts';
+import { diffCommand } from './diff.ts';
 import { downgradeCommand } from './downgrade.ts';
 import { hashkvCommand } from './hashkv.ts';
+import { historyCommand } from './history.ts';
 import { memberReplaceCommand } from './member-replace.ts';
 import { migrateCommand } from './migrate.ts';
 import { FORMATS } from './printer.ts';
@@ -82,11 +85,14 @@ export const ROOT: Command = {
     backupCommand,
     bootstrapCommand,
     checkCommand,
+    clientsCommand,
     completion,
     defragCommand,
+    diffCommand,
     downgradeCommand,
     hashkvCommand,
     help,
+    historyCommand,
     member,
     migrateCommand,
     restoreCommand,

@@ -1,11 +1,30 @@
-/** A terminal progress line that shows how many bytes a command has read and written. */
+/** Shows progress: in the log, and in a terminal line with the bytes that a command has read and written. */
 import { humanBytes } from '../../base/human-bytes.ts';
 import type { Clock } from '../../base/ports/clock.ts';
 import type { FileHandle, FileSystem } from '../../base/ports/file-system.ts';
+import type { Logger } from '../../base/ports/logger.ts';
 
 /** Time between two updates, and before the first: quick commands show nothing. */
 const UPDATE_MS = 500;
 const ERASE_LINE = '\r\x1b[K';
+
+const LOG_MS = 2000;
+
+/** Returns a function that logs `message` with a count, at most every two seconds. */
+export function progressLog(
+  message: string,
+  {
+    logger,
+    ports: { clock },
+  }: { readonly logger: Logger; readonly ports: { readonly clock: Clock } },
+): (count: number, unit: string) => void {
+  let loggedMs = clock.monotonicMs();
+  return (count, unit) => {
+    if (clock.monotonicMs() - loggedMs < LOG_MS) return;
+    loggedMs = clock.monotonicMs();
+    logger.info(message, { [unit]: count });
+  };
+}
 
 export class ProgressLine {
   readonly #print: (text: string) => void;

@@ -1,26 +1,21 @@
-import { concatBytes, copyBytes } from '../../base/bytes.ts';
-import { utf8Bytes } from '../../base/utf8.ts';
+import { copyBytes } from '../../base/bytes.ts';
 import { CommandError, ExitCode } from '../../cli/cobra/flag.ts';
 import { RpcError } from '../../grpc/index.ts';
 import { SpaceService, type UsageReport, UsageRequest, UsageResponse } from '../../pb/index.ts';
-import { Session } from '../../server/client/session.ts';
+import type { Session } from '../../server/client/session.ts';
 import { InUseError } from '../offline/errors.ts';
 import { dataDirPaths } from '../offline/open-data-dir.ts';
 import { type UsageQuery, usageOfPath } from '../offline/usage.ts';
 import { CLIENT_FLAGS, clientOptions } from './client-flags.ts';
-import type { Command, CommandCall } from './command.ts';
+import { atMostOne, type Command, type CommandCall } from './command.ts';
 import { checkExists } from './file-errors.ts';
+import { isMemberFailure, MemberSessions } from './member-sessions.ts';
+import { PREFIX_ESCAPES, prefixOf } from './prefix-flag.ts';
 import { unsupportedFormat } from './printer.ts';
+import { progressLog } from './progress.ts';
 import { usageJson, usageText } from './usage-formats.ts';
 
-const PROGRESS_MS = 2000;
 const RUNNING_HINT = 'for a running member, use --endpoints';
-/** Failures of one member. Others, such as a denied permission, would be the same at the next. */
-const MEMBER_FAILURES: readonly RpcError['code'][] = [
-  'Unavailable',
-  'DeadlineExceeded',
-  'Unimplemented',
-];
 const FORMATS = new Map([
   ['simple', usageText],
   ['table', usageText],
@@ -40,7 +35,7 @@ export const usageCommand: Command = {
     {
       name: 'prefix',
       type: 'string',
-      about: 'Descend into this prefix. As in the report, \\xNN stands for one byte',
+      about: `Descend into this prefix. ${PREFIX_ESCAPES}`,
     },
     ...CLIENT_FLAGS.map((flag) =>
       flag.name === 'endpoints'
@@ -53,24 +48,15 @@ export const usageCommand: Command = {
     ),
   ],
   commands: [],
-  validateArgs: ({ length }) =>
-    length > 1 ? `accepts at most 1 arg(s), received ${length}` : undefined,
+  validateArgs: atMostOne,
   run,
 };
 
 async function run(call: CommandCall): Promise<void> {
-  const { flags, ports, logger, print } = call;
+  const { flags, ports, print } = call;
   const format = FORMATS.get(flags.text('write-out'));
   if (format === undefined) throw unsupportedFormat(flags.text('write-out'), [...FORMATS.keys()]);
-  let loggedMs = ports.clock.monotonicMs();
-  const query: UsageQuery = {
-    prefix: unescapeBytes(flags.text('prefix')),
-    onProgress: (count, unit) => {
-      if (ports.clock.monotonicMs() - loggedMs < PROGRESS_MS) return;
-      loggedMs = ports.clock.monotonicMs();
-      logger.info('measuring the usage', { [unit]: count });
-    },
-  };
+  const query = { prefix: prefixOf(call), onProgress: progressLog('measuring the usage', call) };
   const path = pathOf(call);
   if (path === undefined) return print(format(await usageOfMember(call, query)));
   checkPath(path, call);
@@ -102,19 +88,8 @@ function checkPath(path: string, { ports: { files } }: CommandCall): void {
   checkExists(dataDirPaths(path).member, files, 'give the data directory, which contains "member"');
 }
 
-/** The inverse of `printableBytes`. */
-function unescapeBytes(text: string): Uint8Array {
-  const parts = text.split(/\\x([\da-fA-F]{2})/);
-  return concatBytes(
-    parts.map((part, at) =>
-      at % 2 === 0 ? utf8Bytes(part) : Uint8Array.of(Number.parseInt(part, 16)),
-    ),
-  );
-}
-
 async function usageOfMember(call: CommandCall, query: UsageQuery): Promise<UsageReport> {
-  const options = await clientOptions(call);
-  const sessions = options.endpoints.map((one) => new Session({ ...options, endpoints: [one] }));
+  const sessions = new MemberSessions(await clientOptions(call));
   try {
     return await firstReport(sessions, query, call.logger);
   } catch (error) {
@@ -125,50 +100,30 @@ async function usageOfMember(call: CommandCall, query: UsageQuery): Promise<Usag
       'run "etcdctl snapshot save db", and then "etcdutl-ts usage db"',
     );
   } finally {
-    for (const session of sessions) session.close();
+    sessions.close();
   }
 }
 
 /** Tries the members in order. If none gives a report, rejects with the failure of the last. */
 async function firstReport(
-  sessions: readonly Session[],
+  sessions: MemberSessions,
   query: UsageQuery,
   logger: CommandCall['logger'],
 ): Promise<UsageReport> {
   let failure: unknown;
-  for (const [at, member] of sessions.entries()) {
+  for (const member of sessions.all) {
     try {
-      await logIn(member, [...sessions.slice(at), ...sessions.slice(0, at)]);
+      await sessions.logIn(member);
       return await requestUsage(member, query);
     } catch (error) {
-      if (!(error instanceof RpcError && MEMBER_FAILURES.includes(error.code))) throw error;
+      if (!isMemberFailure(error)) throw error;
       failure = error;
       const fields = { endpoint: member.options.endpoints[0], error: error.message };
-      if (member !== sessions.at(-1))
+      if (member !== sessions.all.at(-1))
         logger.warn('failed to get a report; trying the next endpoint', fields);
     }
   }
   throw failure;
-}
-
-/** A learner serves no login, but accepts a token from a voter. */
-async function logIn(member: Session, sessions: readonly Session[]): Promise<void> {
-  let failure = '';
-  for (const session of sessions) {
-    try {
-      return await member.logInAt(session);
-    } catch (error) {
-      if (!(error instanceof RpcError)) throw error;
-      const isOtherDown = session !== member && MEMBER_FAILURES.includes(error.code);
-      if (!isOtherDown && !error.message.includes('not supported for learner')) throw error;
-      failure = error.message;
-    }
-  }
-  throw new CommandError(
-    `failed to log in: ${failure}`,
-    ExitCode.error,
-    "add a voter's endpoint to --endpoints, after the learner's",
-  );
 }
 
 function requestUsage(session: Session, { prefix, onProgress }: UsageQuery): Promise<UsageReport> {

@@ -88,7 +88,7 @@ async function usageOfFile(file: BboltFile, index: RowIndex): Promise<UsageRepor
 }
 
 /** The index of the rows under a prefix. Unlike a start, it accepts a history with gaps. */
-class RowIndex {
+export class RowIndex {
   rowBytes = 0;
   readonly #query: UsageQuery;
   readonly #index = new KeyIndex();
@@ -117,11 +117,15 @@ class RowIndex {
     onProgress((this.#rows += rows.length), 'revisions');
   }
 
+  finish(): { readonly index: KeyIndex; readonly revision: number } {
+    runSteps(this.#index.finishLoading());
+    return { index: this.#index, revision: this.#revision };
+  }
+
   report(dbBytes: number, freeBytes: number): UsageReport {
     const { prefix, onProgress } = this.#query;
-    const revision = this.#revision;
+    const { revision } = this.finish();
     const reporter = new UsageReporter(prefix);
-    runSteps(this.#index.finishLoading());
     for (const _ of walkUsage(this.#index, { prefix, revision }, reporter.add))
       onProgress(reporter.scannedKeys, 'keys');
     return reporter.finish({ revision, dbBytes, freeBytes, rowBytes: this.rowBytes });

@@ -18,12 +18,9 @@ export const CALLER_SLOTS_MAX = 16_384;
 /** A `RelayedCaller` whose JSON exceeds this is not cached, but sent with every call, in slot 0. */
 const KEPT_CALLER_BYTES = 2048;
 
-/** The peer address that all clients of a Unix socket have. */
-const UNNAMED_PEER = '@';
-
 export interface RelayedCaller {
   readonly peer: string;
-  /** Identifies the connection for fair queuing. `peer` is not unique on a Unix socket. */
+  /** Identifies the connection. `peer` is not unique on a Unix socket. */
   readonly connection: string;
   readonly clientCommonName: string | undefined;
   /** The metadata values in the order of `RelayPlan.metadata`; null for an absent key. */
@@ -36,9 +33,6 @@ export class CallerSlots {
   readonly #openConnections: () => number;
   /** By connection: its slot, and the caller that the main thread has in that slot. */
   readonly #sent = new Map<string, { readonly slot: number; readonly caller: RelayedCaller }>();
-  /** Generated names of Unix socket connections, by `Call.origin`. */
-  readonly #unnamed = new WeakMap<object, string>();
-  #unnamedCount = 0;
 
   constructor(names: readonly string[], out: BatchWriter, openConnections: () => number) {
     this.#names = names;
@@ -48,8 +42,7 @@ export class CallerSlots {
 
   /** Returns the caller's slot for the next OPEN, after writing a CALLER record if one is needed. */
   slotOf(call: Call): number {
-    const { peer, clientCommonName } = call;
-    const connection = this.#connectionOf(call);
+    const { peer, clientCommonName, connection = peer } = call;
     const sent = this.#sent.get(connection);
     if (sent !== undefined && this.#isSame(sent.caller, call)) return sent.slot;
     const values = this.#names.map((name) => call.metadata(name) ?? null);
@@ -67,17 +60,6 @@ export class CallerSlots {
 
   #slotCount(): number {
     return Math.min(CALLER_SLOTS_MAX, Math.max(CALLER_SLOTS_MIN, 2 * this.#openConnections()));
-  }
-
-  /** The client's address, with a serial number appended for a Unix socket connection. */
-  #connectionOf({ peer, origin }: Call): string {
-    if (peer !== UNNAMED_PEER || origin === undefined) return peer;
-    let name = this.#unnamed.get(origin);
-    if (name === undefined) {
-      name = `${peer}${++this.#unnamedCount}`;
-      this.#unnamed.set(origin, name);
-    }
-    return name;
   }
 
   #isSame({ clientCommonName, values }: RelayedCaller, call: Call): boolean {

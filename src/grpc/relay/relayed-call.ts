@@ -89,6 +89,10 @@ export class RelayedCall implements UnaryCall {
     return this.#caller.peer;
   }
 
+  get connection(): string {
+    return this.#caller.connection;
+  }
+
   get clientCommonName(): string | undefined {
     return this.#caller.clientCommonName;
   }

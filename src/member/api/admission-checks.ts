@@ -12,7 +12,12 @@ import { type ClientRequests, versionOf } from './client-requests.ts';
 import { decoded, operationOf } from './decoded-request.ts';
 import { isStream, type Method } from './methods.ts';
 import type { OpenCalls, StreamAudit } from './open-calls.ts';
-import { followsRedirects, isLocalRead, requiresLeader } from './redirect/eligibility.ts';
+import {
+  followsRedirects,
+  isLocalRead,
+  isUnverifiedRead,
+  requiresLeader,
+} from './redirect/eligibility.ts';
 import type { Redirector } from './redirect/redirector.ts';
 import { writesReservedKeys } from './reserved-keys.ts';
 import { failureOf } from './rpc-errors.ts';
@@ -95,7 +100,8 @@ function usesKeys({ operation, redirect, path }: Method): boolean {
 
 const repair: Check = {
   appliesTo: (method) => method.duringRepair !== true,
-  passes: (status) => !status.isRepairing,
+  passes: (status, call, request, method) =>
+    !status.isRepairing || isUnverifiedRead(call, method, request),
   enforce: ({ call, method }, { verdict }) => {
     const failure = failureOf('API_REPAIRING');
     // `etcdctl snapshot save` retries Unavailable for ever, and this member may never be repaired.

@@ -36,8 +36,12 @@ export const SLICE_LEASES = 4096;
 /** What etcd reports for an unknown lease. */
 const NO_LEASE: LeaseInfo = { remainingTtlS: -1, grantedTtlS: 0, keys: [] };
 
-export function leaseService(member: MemberView, callers: Callers): ServiceEntry[] {
-  const service = { member, callers };
+export function leaseService(
+  member: MemberView,
+  callers: Callers,
+  onRenewed: Service['onRenewed'],
+): ServiceEntry[] {
+  const service = { member, callers, onRenewed };
   return [
     unary('/etcdserverpb.Lease/LeaseGrant', LeaseGrantRequest, (call, request) =>
       grant(call, request, service),
@@ -59,6 +63,7 @@ export function leaseService(member: MemberView, callers: Callers): ServiceEntry
 interface Service {
   readonly member: MemberView;
   readonly callers: Callers;
+  readonly onRenewed: (call: Call, id: LeaseId) => void;
 }
 
 function grant(call: UnaryCall, request: LeaseGrantRequest, { member, callers }: Service): void {
@@ -223,6 +228,7 @@ class KeepAliveStream {
         return;
       }
       keepAlive.ttlS = value ?? 0;
+      if (value !== undefined) this.#service.onRenewed(this.#call, keepAlive.ID);
       this.#respondInOrder();
     });
   }

@@ -4,6 +4,7 @@
  */
 import { defined } from '../../base/assert.ts';
 import {
+  ActivityService,
   AuthService,
   ClusterService,
   ElectionService,
@@ -55,6 +56,8 @@ interface MethodPolicy {
 }
 
 export interface Method extends MethodPolicy, MethodDescriptor<object, object> {}
+
+const FOR_OPERATORS = { access: 'root', rateLimited: false, learner: 'always' } as const;
 
 export const METHODS: readonly Method[] = [
   ...rows(KVService, {
@@ -321,6 +324,11 @@ export const METHODS: readonly Method[] = [
   }),
   ...rows(SpaceService, {
     Usage: { access: 'root', rateLimited: false, learner: 'always', http: [] },
+  }),
+  ...rows(ActivityService, {
+    ListClients: { ...FOR_OPERATORS, http: ['activity/clients'], console: 'read', proxy: 'retry' },
+    CloseClient: { ...FOR_OPERATORS, http: ['activity/close'], console: 'write' },
+    FindAuthors: { ...FOR_OPERATORS, http: ['activity/authors'], console: 'read', proxy: 'retry' },
   }),
   ...rows(HealthService, {
     Check: { access: 'anyone', rateLimited: false, http: [] },

@@ -2,10 +2,11 @@
  * Tracks long-lived calls, such as watches, so that the server can abort them: at shutdown, so that
  * clients fail over immediately, and after a long time without a leader.
  */
+import type { LeaseId, Revision } from '../../base/ids.ts';
 import type { Scheduler, Timer } from '../../base/ports/scheduler.ts';
 import type { Call, RpcFailure } from '../../grpc/index.ts';
 import type { ResumptionLimits } from '../../mvcc/index.ts';
-import type { WatchCreateRequest } from '../../pb/index.ts';
+import type { ClientWatcher, WatchCreateRequest } from '../../pb/index.ts';
 import { failureOf } from './rpc-errors.ts';
 
 /** Reports events of open streams to the audit log. */
@@ -13,6 +14,8 @@ export interface StreamAudit {
   opened(call: Call, path: string): void;
   /** A client has requested a watcher. `denial` is the error if it may not read these keys. */
   watched(call: Call, request: WatchCreateRequest, denial: string | undefined): void;
+  /** A client has renewed a lease that it had not renewed before. */
+  renewed(call: Call, lease: LeaseId): void;
 }
 
 /** A watch stream, whose client may resume it after an abort. */
@@ -21,6 +24,8 @@ export interface OpenWatch {
   /** Prepares the watchers to resume where they are, and returns true, unless one of them cannot. */
   prepareResumption(limits: ResumptionLimits): boolean;
   sendLastProgress(): void;
+  /** Up to `count` watchers, those that lag most behind `revision` first. */
+  list(count: number, revision: Revision): ClientWatcher[];
 }
 
 /** Consecutive election timeouts without a leader after which `hasleader` streams are aborted. */
@@ -52,6 +57,10 @@ export class OpenCalls {
 
   watchOf(call: Call): OpenWatch | undefined {
     return this.#watches.get(call);
+  }
+
+  get watches(): ReadonlyMap<Call, OpenWatch> {
+    return this.#watches;
   }
 
   get size(): number {

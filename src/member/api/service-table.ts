@@ -3,6 +3,7 @@ import type { AuthStore } from '../../auth/index.ts';
 import type { Random } from '../../base/ports/random.ts';
 import type { Scheduler } from '../../base/ports/scheduler.ts';
 import type { ServiceTable } from '../../grpc/index.ts';
+import { ActivityService } from '../../pb/index.ts';
 import type { Passwords } from '../authn/passwords.ts';
 import type { Member } from '../runtime/member.ts';
 import { withAdmission } from './admission.ts';
@@ -16,10 +17,12 @@ import { authService } from './auth.ts';
 import { type CallerOptions, Callers } from './callers.ts';
 import type { ClientRequests } from './client-requests.ts';
 import { clusterService } from './cluster.ts';
+import type { ServiceEntry } from './decoded-request.ts';
 import { electionService } from './election.ts';
 import { healthService } from './health.ts';
 import { kvService } from './kv.ts';
 import { leaseService } from './lease.ts';
+import type { LeaseRenewers } from './lease-renewers.ts';
 import { lockService } from './lock.ts';
 import { maintenanceService } from './maintenance.ts';
 import type { OpenCalls, StreamAudit } from './open-calls.ts';
@@ -49,6 +52,9 @@ export interface ServicePorts {
   readonly requests: ClientRequests;
   /** Notified of new streams and watchers, for the audit log. */
   readonly streams?: StreamAudit | undefined;
+  readonly renewers?: LeaseRenewers;
+  /** The methods that features serve. They are added after the table is built. */
+  readonly featureMethods?: ServiceTable;
 }
 
 export function serviceTable(options: ServiceOptions, ports: ServicePorts): ServiceTable {
@@ -72,7 +78,9 @@ export function serviceTable(options: ServiceOptions, ports: ServicePorts): Serv
     new Map([
       ...kvService(options, member, callers, redirector),
       rangeStreamMethod(options, member, callers),
-      ...leaseService(member, callers),
+      ...leaseService(member, callers, (call, id) => {
+        if (ports.renewers?.note(call, id) === true) streams?.renewed(call, id);
+      }),
       ...clusterService(member),
       ...maintenanceService(member, callers),
       ...snapshotService(member),
@@ -91,6 +99,7 @@ export function serviceTable(options: ServiceOptions, ports: ServicePorts): Serv
         catchUp: () => member.catchUp.kick(),
       }),
       ...authService(member, { callers, passwords, random, signedTokens: options.signedTokens }),
+      ...featureMethods(ports.featureMethods),
       ...healthService(member),
       ...reflectionService(),
     ]),
@@ -102,4 +111,18 @@ export function serviceTable(options: ServiceOptions, ports: ServicePorts): Serv
   const composed = new Map([...lockService(local), ...electionService(local)]);
   const all = new Map([...table, ...withAdmission(composed, REQUEST_CHECKS, options, admission)]);
   return withAdmission(all, CLIENT_CHECKS, options, admission);
+}
+
+function featureMethods(served: ServiceTable | undefined): ServiceEntry[] {
+  return Object.values(ActivityService.methods).map(({ path }) => [
+    path,
+    {
+      kind: 'unary',
+      handler: (call, request) => {
+        const method = served?.get(path);
+        if (method?.kind === 'unary') method.handler(call, request);
+        else call.fail({ code: 'Unimplemented', message: `unknown method ${path}` });
+      },
+    },
+  ]);
 }

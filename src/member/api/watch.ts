@@ -1,6 +1,8 @@
 /** The Watch service: connects each gRPC stream to a `WatchStream` of the `WatchHub`. */
+
 import { AuthError, type AuthStore, type Identity, type KeyAccess } from '../../auth/index.ts';
 import { CodedError } from '../../base/coded-error.ts';
+import type { Revision } from '../../base/ids.ts';
 import type { Random } from '../../base/ports/random.ts';
 import type { Scheduler, Timer } from '../../base/ports/scheduler.ts';
 import { isInMemory, type SpoolableMessage } from '../../base/spool.ts';
@@ -11,6 +13,7 @@ import {
   type WatchHub,
   type WatchStream,
 } from '../../mvcc/index.ts';
+import type { ClientWatcher } from '../../pb/index.ts';
 import { type WatchCreateRequest, WatchRequest } from '../../pb/index.ts';
 import type { WatchMeters } from '../meters/watch-meters.ts';
 import type { V2Protection } from '../runtime/state/v2-protection.ts';
@@ -112,6 +115,19 @@ class WatchCall implements OpenWatch, ReviewedStream {
 
   sendLastProgress(): void {
     if (this.#sender?.isBusy !== true) this.#stream.sendLastProgress();
+  }
+
+  list(count: number, revision: Revision): ClientWatcher[] {
+    const { unsynced, watchers } = this.#stream;
+    const listed = [...unsynced].sort((a, b) => a.next - b.next).slice(0, count);
+    for (const watcher of watchers) {
+      if (listed.length >= count) break;
+      if (!unsynced.has(watcher)) listed.push(watcher);
+    }
+    return listed.map((watcher) => ({
+      ...requestedKeys(watcher.options),
+      lag: unsynced.has(watcher) ? Math.max(0, revision + 1 - watcher.next) : 0,
+    }));
   }
 
   review(access: KeyAccess): Iterator<void> {

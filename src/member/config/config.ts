@@ -13,7 +13,7 @@ import {
 import { FLAGS, type FlagValues } from './flag-table.ts';
 import { CONSOLE_URL } from './flags/console.ts';
 import type { IgnoredSettings } from './ignored/protections.ts';
-import { checkLogOptions, type LogLevel } from './log-options.ts';
+import { type AuditLogOptions, checkLogOptions, type LogLevel } from './log-options.ts';
 import type { LogRotation } from './log-rotation.ts';
 import { type MemberUrl, parseMemberUrl, parseUrlList, urlTexts } from './member-url.ts';
 import type { MemoryPlan } from './memory-plan.ts';
@@ -208,7 +208,7 @@ export interface Config {
   /** Settings for the export of traces; undefined for none. */
   readonly tracing: TracingConfig | undefined;
   /** The audit log, which has one line per client request; undefined if it is disabled. */
-  readonly auditLog: { readonly path: string; readonly rotation: LogRotation } | undefined;
+  readonly auditLog: AuditLogOptions | undefined;
 }
 
 /** The request timeout: 5 s for the work itself, plus two election timeouts. */

@@ -12,6 +12,14 @@ export type LogLevel = (typeof LOG_LEVELS)[number];
 /** The output that stands for systemd's journal. */
 export const JOURNAL = 'systemd/journal';
 
+export type AuditScope = 'all' | 'changes';
+
+export interface AuditLogOptions {
+  readonly path: string;
+  readonly scope: AuditScope;
+  readonly rotation: LogRotation;
+}
+
 export interface LogOptions {
   readonly logLevel: LogLevel;
   readonly logFormat: 'json' | 'console';
@@ -23,7 +31,7 @@ export interface LogOptions {
   /** Rotation of the single file in `logOutputs`; undefined if rotation is disabled. */
   readonly logRotation: LogRotation | undefined;
   /** The audit log, which has one line per client request; undefined if it is disabled. */
-  readonly auditLog: { readonly path: string; readonly rotation: LogRotation } | undefined;
+  readonly auditLog: AuditLogOptions | undefined;
 }
 
 const LOGGER_HINT = 'expected zap';
@@ -39,7 +47,10 @@ export function checkLogOptions(values: FlagValues): LogOptions {
     logFormat: format(values['log-format']),
     logOutputs: outputs(values['log-outputs'], values['enable-log-rotation']),
     logRotation: values['enable-log-rotation'] ? logRotation(rotation) : undefined,
-    auditLog: auditPath === '' ? undefined : { path: auditPath, rotation: logRotation(rotation) },
+    auditLog:
+      auditPath === ''
+        ? undefined
+        : { path: auditPath, scope: values['audit-log-scope'], rotation: logRotation(rotation) },
   };
 }
 

@@ -968,7 +968,6 @@ export interface Author {
   user: string;
   member: string;
   isLeaseEnd: boolean;
-  address: string;
   /** Why the lease ended. Both are false if this member cannot tell. */
   isExpiry: boolean;
   isRevocation: boolean;
@@ -981,11 +980,10 @@ export const Author: MessageCodec<Author> = {
     { protoName: 'user', name: 'user', number: 2, kind: 'string', presence: 'implicit' },
     { protoName: 'member', name: 'member', number: 3, kind: 'string', presence: 'implicit' },
     { protoName: 'is_lease_end', name: 'isLeaseEnd', number: 4, kind: 'bool', presence: 'implicit' },
-    { protoName: 'address', name: 'address', number: 5, kind: 'string', presence: 'implicit' },
     { protoName: 'is_expiry', name: 'isExpiry', number: 6, kind: 'bool', presence: 'implicit' },
     { protoName: 'is_revocation', name: 'isRevocation', number: 7, kind: 'bool', presence: 'implicit' },
   ],
-  create: (given = {}) => ({ timeMs: given.timeMs ?? 0, user: given.user ?? '', member: given.member ?? '', isLeaseEnd: given.isLeaseEnd ?? false, address: given.address ?? '', isExpiry: given.isExpiry ?? false, isRevocation: given.isRevocation ?? false }),
+  create: (given = {}) => ({ timeMs: given.timeMs ?? 0, user: given.user ?? '', member: given.member ?? '', isLeaseEnd: given.isLeaseEnd ?? false, isExpiry: given.isExpiry ?? false, isRevocation: given.isRevocation ?? false }),
   decode: (bytes) => Author.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newAuthor();
@@ -1001,10 +999,10 @@ export const Author: MessageCodec<Author> = {
 };
 
 export function newAuthor(): Author {
-  return { timeMs: 0, user: '', member: '', isLeaseEnd: false, address: '', isExpiry: false, isRevocation: false };
+  return { timeMs: 0, user: '', member: '', isLeaseEnd: false, isExpiry: false, isRevocation: false };
 }
 
-const Author_NUMBERS: readonly number[] = [1, 2, 3, 4, 5, 6, 7];
+const Author_NUMBERS: readonly number[] = [1, 2, 3, 4, 6, 7];
 
 export function mergeAuthor(m: Author, r: Reader): void {
   while (!r.done) {
@@ -1024,10 +1022,6 @@ export function mergeAuthor(m: Author, r: Reader): void {
       }
       case 32: {
         m.isLeaseEnd = r.bool();
-        break;
-      }
-      case 42: {
-        m.address = r.string();
         break;
       }
       case 48: {
@@ -1052,10 +1046,6 @@ export function writeAuthor(m: Author, w: Writer): void {
   if (m.isExpiry) {
     w.bool(m.isExpiry);
     w.tag(48);
-  }
-  if (m.address !== '') {
-    w.string(m.address);
-    w.tag(42);
   }
   if (m.isLeaseEnd) {
     w.bool(m.isLeaseEnd);
@@ -1734,72 +1724,6 @@ export function writeLeasesResponse(m: LeasesResponse, w: Writer): void {
     }
     w.delimit(mark);
     w.tag(10);
-  }
-}
-
-/**
- * Sent between members: the field numbers must not change.
- * etcdts.OriginRequest.
- */
-export interface OriginRequest {
-  revision: number;
-  /** If the revision deleted a key with a lease: that lease, whose revocation may be the cause. */
-  lease: bigint;
-}
-
-export const OriginRequest: MessageCodec<OriginRequest> = {
-  typeName: 'etcdts.OriginRequest',
-  fields: [
-    { protoName: 'revision', name: 'revision', number: 2, kind: 'int64', presence: 'implicit', counter: true },
-    { protoName: 'lease', name: 'lease', number: 3, kind: 'int64', presence: 'implicit' },
-  ],
-  create: (given = {}) => ({ revision: given.revision ?? 0, lease: given.lease ?? 0n }),
-  decode: (bytes) => OriginRequest.decodeFrom(new Reader(bytes)),
-  decodeFrom(reader) {
-    const message = newOriginRequest();
-    mergeOriginRequest(message, reader);
-    return message;
-  },
-  encode(message) {
-    sharedWriter.reset();
-    writeOriginRequest(message, sharedWriter);
-    return sharedWriter.finish();
-  },
-  write: writeOriginRequest,
-};
-
-export function newOriginRequest(): OriginRequest {
-  return { revision: 0, lease: 0n };
-}
-
-const OriginRequest_NUMBERS: readonly number[] = [2, 3];
-
-export function mergeOriginRequest(m: OriginRequest, r: Reader): void {
-  while (!r.done) {
-    const tag = r.tag();
-    switch (tag) {
-      case 16: {
-        m.revision = r.int64Counter();
-        break;
-      }
-      case 24: {
-        m.lease = r.int64();
-        break;
-      }
-      default:
-        r.skipUnknown(tag, OriginRequest_NUMBERS);
-    }
-  }
-}
-
-export function writeOriginRequest(m: OriginRequest, w: Writer): void {
-  if (m.lease !== 0n) {
-    w.int64(m.lease);
-    w.tag(24);
-  }
-  if (m.revision !== 0) {
-    w.int64Counter(m.revision);
-    w.tag(16);
   }
 }
 
@@ -3779,7 +3703,6 @@ export const ConsoleService: {
     readonly RevisionAt: MethodDescriptor<Moment, Moment>;
     readonly Members: MethodDescriptor<Nothing, MembersResponse>;
     readonly Series: MethodDescriptor<SeriesRequest, SeriesResponse>;
-    readonly Origin: MethodDescriptor<OriginRequest, Author>;
     readonly SlowRequests: MethodDescriptor<Nothing, SlowRequestsResponse>;
     readonly Backup: MethodDescriptor<Nothing, BackupResponse>;
     readonly Sizes: MethodDescriptor<Nothing, SizesResponse>;
@@ -3801,7 +3724,6 @@ export const ConsoleService: {
     RevisionAt: { name: 'RevisionAt', path: '/etcdts.Console/RevisionAt', request: Moment, response: Moment, requestStream: false, responseStream: false },
     Members: { name: 'Members', path: '/etcdts.Console/Members', request: Nothing, response: MembersResponse, requestStream: false, responseStream: false },
     Series: { name: 'Series', path: '/etcdts.Console/Series', request: SeriesRequest, response: SeriesResponse, requestStream: false, responseStream: false },
-    Origin: { name: 'Origin', path: '/etcdts.Console/Origin', request: OriginRequest, response: Author, requestStream: false, responseStream: false },
     SlowRequests: { name: 'SlowRequests', path: '/etcdts.Console/SlowRequests', request: Nothing, response: SlowRequestsResponse, requestStream: false, responseStream: false },
     Backup: { name: 'Backup', path: '/etcdts.Console/Backup', request: Nothing, response: BackupResponse, requestStream: false, responseStream: false },
     Sizes: { name: 'Sizes', path: '/etcdts.Console/Sizes', request: Nothing, response: SizesResponse, requestStream: false, responseStream: false },

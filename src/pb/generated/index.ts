@@ -1,5 +1,6 @@
 // Generated from proto/*.proto by tools/codegen (npm run generate); do not edit.
 import type { ServiceDescriptor } from '../runtime/codec.ts';
+import { ActivityService } from './activity.ts';
 import { ElectionService } from './election.ts';
 import { HealthService } from './health.ts';
 import { LockService } from './lock.ts';
@@ -13,6 +14,7 @@ import { MaintenanceService } from './rpc.ts';
 import { AuthService } from './rpc.ts';
 import { SpaceService } from './usage.ts';
 
+export { ActivityService, AuditedChange, ClientRow, ClientWatcher, CloseClientRequest, CloseClientResponse, FindAuthorsRequest, FindAuthorsResponse, KeyChange, ListClientsRequest, ListClientsResponse, UnaskedMember } from './activity.ts';
 export { Permission, PermissionType, Role, User, UserAddOptions } from './auth.ts';
 export { CampaignRequest, CampaignResponse, ElectionService, LeaderKey, LeaderRequest, LeaderResponse, ProclaimRequest, ProclaimResponse, ResignRequest, ResignResponse } from './election.ts';
 export { V2Request, WalMetadata } from './etcdserver.ts';
@@ -33,4 +35,4 @@ export { StoredEvent, StoredNode } from './v2-store.ts';
 export { PROTO_FILES } from './proto-files.ts';
 
 /** Every gRPC service there is. */
-export const SERVICES: readonly ServiceDescriptor[] = [ElectionService, HealthService, LockService, ServerReflectionService, ServerReflectionAlphaService, KVService, WatchService, LeaseService, ClusterService, MaintenanceService, AuthService, SpaceService];
+export const SERVICES: readonly ServiceDescriptor[] = [ActivityService, ElectionService, HealthService, LockService, ServerReflectionService, ServerReflectionAlphaService, KVService, WatchService, LeaseService, ClusterService, MaintenanceService, AuthService, SpaceService];

@@ -9,6 +9,8 @@ import type { RemoteCall } from './remote-call.ts';
 export interface SessionOptions extends ClusterClientOptions {
   readonly user: { readonly name: string; readonly password: string } | undefined;
   readonly timeoutMs: number;
+  /** Sent with each unary call. */
+  readonly metadata?: Readonly<Record<string, string>>;
 }
 
 const TOKEN_IS_OLD = /invalid auth token|revision of auth store is old/;
@@ -16,6 +18,8 @@ const TOKEN_IS_OLD = /invalid auth token|revision of auth store is old/;
 export class Session {
   readonly options: SessionOptions;
   readonly #client: ClusterClient;
+  /** Gets a token, here or at the session of {@link logInAt}. */
+  #newToken = (): Promise<Record<string, string>> => this.#logIn();
   #metadata: Record<string, string> | undefined;
 
   /** Throws CLIENT_ENDPOINT. */
@@ -24,24 +28,29 @@ export class Session {
     this.#client = new ClusterClient(options, { clock: realClock, scheduler: realScheduler });
   }
 
+  get isLoggedIn(): boolean {
+    return this.#metadata !== undefined;
+  }
+
   /** Rejects with RpcError. Authenticates again if the token has expired or is stale. */
   async call<Request, Response>(
     method: MethodDescriptor<Request, Response>,
     fields: NoInfer<Partial<Request>>,
   ): Promise<Response> {
-    this.#metadata ??= await this.#logIn();
+    this.#metadata ??= await this.#newToken();
     try {
       return await this.#call(method, fields, this.#metadata);
     } catch (error) {
       if (!(error instanceof RpcError && TOKEN_IS_OLD.test(error.message))) throw error;
-      this.#metadata = await this.#logIn();
+      this.#metadata = await this.#newToken();
       return this.#call(method, fields, this.#metadata);
     }
   }
 
-  /** Takes its token from `session`, which may have other endpoints. Rejects with RpcError. */
+  /** Takes its tokens from `session`, which may have other endpoints. Rejects with RpcError. */
   async logInAt(session: Session): Promise<void> {
     this.#metadata = await session.#logIn();
+    this.#newToken = () => session.#logIn();
   }
 
   /** Opens a stream with the token of the last call or login. */
@@ -65,7 +74,7 @@ export class Session {
     const { timeoutMs } = this.options;
     return response.decode(
       await this.#client.call(path, request.encode(request.create(fields)), {
-        metadata,
+        metadata: { ...this.options.metadata, ...metadata },
         timeoutMs,
         isRepeatable: path === KVService.methods.Range.path,
       }),

@@ -1,6 +1,7 @@
 /** The `node:http` server of the client port: pages, the JSON API, and its WebSockets. */
 import type { Server as HttpServer, IncomingMessage, RequestListener } from 'node:http';
 import type { Duplex } from 'node:stream';
+import { originOf } from '../net/connection-origin.ts';
 import { httpServer } from '../net/http-server.ts';
 import { redirectToCleanPath } from '../net/request-target.ts';
 import { type DebugPorts, debugRoutes } from './debug/debug-routes.ts';
@@ -77,6 +78,8 @@ function handlerOf(
   return (request, response) => {
     const path = pathOf(request);
     const rejection = access.rejection(request, path);
+    if (rejection !== undefined || gateway === undefined || !isApiPath(path))
+      originOf(request.socket).meter?.countHttp(request, response, path);
     if (rejection !== undefined) {
       sendText(response, rejection.status, rejection.text);
       return;

@@ -12,6 +12,7 @@ import { type Timer } from '../../base/ports/scheduler.ts';
 import type { ListenPoint, Traffic } from '../../member/config/listen-points.ts';
 import { socketTimeout } from '../platform/real-ports.ts';
 import { type ConnectionOrigin, remoteAddress, setOrigin } from './connection-origin.ts';
+import type { ConnectionTable } from './connection-table.ts';
 import type { CallerKind } from './file-reserve.ts';
 import { type HttpVersion, httpVersion, isTlsHandshake, readFirst } from './first-bytes.ts';
 import { listenOn } from './listen-on.ts';
@@ -60,6 +61,8 @@ export interface ClientServers {
   readonly http2: (connection: Socket, from: ConnectionOrigin, serves: Traffic) => void;
   /** Takes all other connections; need not listen itself. */
   readonly http: HttpServer;
+  /** Keeps track of the connections, from the moment that their protocol is known. */
+  readonly table?: Pick<ConnectionTable, 'add'> | undefined;
   /** Called before any read, with the index into `points`. Returns true if it takes the socket. */
   readonly divert?: ((connection: Socket, point: number) => boolean) | undefined;
 }
@@ -309,9 +312,12 @@ export class ClientListener {
       this.#parked.set(socket, () => this.#dispatch(socket, version, info));
       return;
     }
-    const { http, http2 } = this.#targets;
-    const { from, serves } = info;
-    if (version === 'http1') return serveHttp1(http, socket, info);
+    const { http, http2, table } = this.#targets;
+    const { serves } = info;
+    // Members speak only HTTP/1 to each other, so HTTP/2 on a peer port comes from a client.
+    const isClient = this.#options.callers === 'client' || version === 'http2';
+    const from = (isClient ? table?.add(socket, info.from) : undefined) ?? info.from;
+    if (version === 'http1') return serveHttp1(http, socket, { from, serves });
     // As in etcd, an HTTP-only address accepts HTTP/2 only over TLS.
     if (serves === 'http' && !from.isTls) {
       socket.destroy();

@@ -1,6 +1,7 @@
 /** Where a connection comes from: its client's address and name, and whether it has TLS. */
 import { isIPv6, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
+import type { ConnectionMeter } from './connection-meter.ts';
 
 export interface ConnectionOrigin {
   /** The client's address as `host:port` or `[host]:port`, or `@` on a unix socket. */
@@ -8,6 +9,8 @@ export interface ConnectionOrigin {
   /** The common name of the client's verified certificate; only with `--client-cert-auth`. */
   readonly clientCommonName: string | undefined;
   readonly isTls: boolean;
+  /** Set for the connections of clients. */
+  readonly meter?: ConnectionMeter | undefined;
 }
 
 const origins = new WeakMap<Duplex, ConnectionOrigin>();

@@ -153,11 +153,12 @@ export class ListeningPort {
   }
 
   /** Starts serving HTTP and, if given, gRPC on the addresses configured for each. Call once. */
-  serve({ grpc, http, divert }: RequestTargets & Omit<ClientServers, 'http2'>): void {
+  serve({ grpc, http, divert, table }: RequestTargets & Omit<ClientServers, 'http2'>): void {
     const targets = { all: { grpc, http }, grpc: { grpc }, http: { http } };
     this.#listener.serve({
       http,
       divert,
+      table,
       http2: (connection, from, serves) => {
         // A peer certificate's common name identifies a member, so it must not authenticate a user.
         const caller = this.#callers === 'peer' ? { ...from, clientCommonName: undefined } : from;

@@ -26,6 +26,7 @@ import type { NamedLogger } from '../platform/logging/logger.ts';
 import { nodeGzip } from '../platform/node-gzip.ts';
 import { realClock, realScheduler } from '../platform/real-ports.ts';
 import { hostPort } from './connection-origin.ts';
+import type { ConnectionTable } from './connection-table.ts';
 import { isProbe } from './first-bytes.ts';
 import { httpServer } from './http-server.ts';
 import { canReusePorts } from './listen-on.ts';
@@ -71,6 +72,8 @@ export interface PortHandlers {
   /** HTTP on the peer ports. */
   readonly peerHttp: RequestListener;
   readonly threads: ClientThreads;
+  /** The connections that the main thread serves. */
+  readonly connections: ConnectionTable;
   readonly counters: CallCounters;
   /** Records completed gRPC calls for request logging. */
   readonly record: CallRecorder;
@@ -196,7 +199,7 @@ export class MemberListeners {
     );
     const http = httpServer(onCleanPaths(peerHttp));
     const grpc = servesClientsOnPeerPorts(this.#config) ? this.#grpc : undefined;
-    this.#ports.peer.serve({ grpc, http });
+    this.#ports.peer.serve({ grpc, http, table: handlers.connections });
   }
 
   /** Starts serving metrics and health checks, which show why clients still wait. Call once. */
@@ -221,7 +224,7 @@ export class MemberListeners {
   }
 
   /** Starts serving clients. Call once, after {@link servePeers}. */
-  async serveClients({ http, threads }: PortHandlers): Promise<void> {
+  async serveClients({ http, threads, connections }: PortHandlers): Promise<void> {
     const grpc = defined(this.#grpc, 'servePeers must be called before serveClients');
     const { all, client, certificate } = this.#ports;
     const giveBack = (socket: Socket, at: number): void => client.adopt(socket, at);
@@ -231,6 +234,7 @@ export class MemberListeners {
     client.serve({
       grpc,
       http: facts.http,
+      table: connections,
       divert: (socket, at) => threads.takes(socket, at, facts),
     });
   }

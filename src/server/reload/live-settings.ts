@@ -62,6 +62,7 @@ export function needsRestart(name: FlagName, first: Config, next: Config): boole
     'log-level',
     'quota-backend-bytes',
     'audit-log-path',
+    'audit-log-scope',
     'limits-file',
     'leader-priority',
   ].includes(name);

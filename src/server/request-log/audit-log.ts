@@ -2,13 +2,17 @@
  * Formats the audit log: one JSON line per completed call, with the caller, the keys and the
  * outcome. A stream also gets a line when it opens, and one for each watcher.
  */
+import { concatBytes, EMPTY_BYTES } from '../../base/bytes.ts';
 import { goDurationText } from '../../base/go-duration.ts';
+import type { LeaseId } from '../../base/ids.ts';
 import type { Clock } from '../../base/ports/clock.ts';
 import { type Call, type CallRecorder, type EndedCall, RpcError } from '../../grpc/index.ts';
 import { decoded } from '../../member/api/decoded-request.ts';
 import type { StreamAudit } from '../../member/api/open-calls.ts';
+import type { AuditScope } from '../../member/config/log-options.ts';
 import {
   KVService,
+  LeaseService,
   type MessageCodec,
   messageText,
   Reader,
@@ -18,6 +22,7 @@ import {
   WatchCreateRequest,
   WatchService,
 } from '../../pb/index.ts';
+import { isChangeOrDenial } from './audit-scope.ts';
 
 export interface AuditPorts {
   readonly clock: Pick<Clock, 'wallMs'>;
@@ -29,15 +34,27 @@ export interface AuditLog extends StreamAudit {
   readonly record: CallRecorder;
 }
 
-export function auditLog({ clock, write }: AuditPorts): AuditLog {
+export function auditLog({ clock, write }: AuditPorts, scope: AuditScope = 'all'): AuditLog {
+  const isAll = scope === 'all';
   const time = (): string => new Date(clock.wallMs()).toISOString();
   return {
     record: (calls, endMs) => {
+      const logged = isAll ? calls : calls.filter(isChangeOrDenial);
+      if (logged.length === 0) return;
       const ts = time();
-      write(calls.map((call) => line({ ts, ...completionFields(call, endMs) })).join(''));
+      write(logged.map((call) => line({ ts, ...completionFields(call, endMs) })).join(''));
     },
-    opened: (call, path) => write(line({ ts: time(), call: path, event: 'open', ...caller(call) })),
+    opened: (call, path) => {
+      if (isAll) write(line({ ts: time(), call: path, event: 'open', ...caller(call) }));
+    },
+    renewed: (call, id) => {
+      const { path } = LeaseService.methods.LeaseKeepAlive;
+      write(
+        line({ ts: time(), call: path, event: 'renew', ...caller(call), lease: leaseText(id) }),
+      );
+    },
     watched: (call, request, error) => {
+      if (!isAll && error === undefined) return;
       const { path } = WatchService.methods.Watch;
       const text = messageText(WatchCreateRequest, request);
       const who = caller(call);
@@ -69,6 +86,7 @@ function completionFields(call: EndedCall, endMs: number) {
     request: request === undefined ? undefined : requestText(path, request),
     revision: revisionOf(call),
     changed: hasChangedKeys(call) || undefined,
+    lease: leaseOf(call),
     code: failure?.code ?? 'OK',
     error: failure?.message,
     took: goDurationText(endMs - call.startMs),
@@ -91,6 +109,20 @@ export function describeInAuditLog({ methods }: ServiceDescriptor): void {
 }
 
 for (const service of SERVICES) describeInAuditLog(service);
+
+/** As etcdctl prints it. */
+export function leaseText(id: LeaseId): string {
+  return BigInt.asUintN(64, id).toString(16).padStart(16, '0');
+}
+
+function leaseOf({ path, request = EMPTY_BYTES, response }: EndedCall): string | undefined {
+  const { LeaseGrant, LeaseRevoke } = LeaseService.methods;
+  if (path === LeaseGrant.path && response !== undefined)
+    return leaseText(LeaseGrant.response.decode(concatBytes(response)).ID);
+  if (path !== LeaseRevoke.path) return undefined;
+  const revocation = decoded(LeaseRevoke.request, request, 'unary');
+  return revocation instanceof RpcError ? undefined : leaseText(revocation.ID);
+}
 
 /** Whether the call itself created the revision in its response, by a put or a delete. */
 function hasChangedKeys({ path, response, changedKeys }: EndedCall): boolean {

@@ -50,9 +50,10 @@ export function openRequestLog(config: Config, ports: CallRecordPorts): RequestL
       { clock, scheduler: logTimers, logger, reads: meters.ranges, recent: meters.requests.slow },
     );
   const measure = readDurations(meters.requests);
-  const lines = auditLog({ clock, write: writeAudit });
+  const auditFor = ({ auditLog: log }: Config) =>
+    log && auditLog({ clock, write: writeAudit }, log.scope);
   let slow = slowLogFor(config);
-  let audit = config.auditLog && lines;
+  let audit = auditFor(config);
   const tracing = config.tracing && openTracing(config.tracing, logger);
   return {
     record: (calls, endMs) => {
@@ -64,10 +65,11 @@ export function openRequestLog(config: Config, ports: CallRecordPorts): RequestL
     streams: {
       opened: (call, path) => audit?.opened(call, path),
       watched: (call, request, denial) => audit?.watched(call, request, denial),
+      renewed: (call, lease) => audit?.renewed(call, lease),
     },
     use: (next) => {
       slow = slowLogFor(next);
-      audit = next.auditLog && lines;
+      audit = auditFor(next);
     },
     close: async () => {
       await tracing?.close();

@@ -75,7 +75,8 @@ export function slowRequests(options: SlowRequestOptions, ports: SlowRequestPort
   return (calls, endMs) => {
     for (const call of calls) {
       const tookMs = (call.readyMs ?? endMs) - call.startMs;
-      if (tookMs > thresholdMs && call.kind === 'unary') report(call, tookMs, endMs);
+      const isTimed = call.kind === 'unary' || call.path === RangeStream.path;
+      if (tookMs > thresholdMs && isTimed) report(call, tookMs, endMs);
     }
   };
 }
@@ -93,7 +94,7 @@ function slowCallOf(call: EndedCall, tookMs: number, timeMs: number): SlowCall {
   };
 }
 
-const { Range, Put, DeleteRange, Txn } = KVService.methods;
+const { Range, RangeStream, Put, DeleteRange, Txn } = KVService.methods;
 
 type ReadKind = NonNullable<EndedCall['reads']>;
 

@@ -13,7 +13,9 @@ import { responsePages } from '../../base/response-pages.ts';
 import { type RelayedTable, RelayServer, type SharedMessages } from '../../grpc/index.ts';
 import { MemoryBudget } from '../../http2/index.ts';
 import { RELAYED_METADATA } from '../../member/api/relayed/main-thread-methods.ts';
+import type { ClientRow } from '../../pb/index.ts';
 import { setOrigin } from '../net/connection-origin.ts';
+import type { ConnectionTable } from '../net/connection-table.ts';
 import { stopThread } from '../platform/native-calls.ts';
 import { realClock, realScheduler } from '../platform/real-ports.ts';
 import { ThreadError } from '../platform/workers/thread-error.ts';
@@ -48,6 +50,8 @@ export interface ConnectionThreadPorts {
   readonly shared: SharedMessages;
   /** The main thread's HTTP server, for the requests that the thread does not serve itself. */
   readonly http: HttpServer;
+  /** The main thread's table, which counts those requests. */
+  readonly connections: ConnectionTable;
   readonly loggers: Readonly<Record<'etcd-ts' | 'rpc', Logger>>;
   readonly writeAudit: (lines: string) => void;
   readonly onCounts: (counts: ThreadCounts, reads: number) => void;
@@ -76,6 +80,7 @@ export class ConnectionThread {
   readonly #exited: Promise<void>;
   /** One resolver per `count` message in flight; the thread responds in order. */
   readonly #countWaiters: (() => void)[] = [];
+  readonly #listWaiters: ((rows: ClientRow[]) => void)[] = [];
   /** Connections that stay on the main thread, unread, until the thread is running. */
   readonly #heldSockets: (readonly [socket: Socket, point: number])[] = [];
   #phase: Phase = 'starting';
@@ -141,6 +146,12 @@ export class ConnectionThread {
     return new Promise((resolve) => this.#countWaiters.push(resolve));
   }
 
+  list(): Promise<ClientRow[]> {
+    if (this.#phase !== 'running') return Promise.resolve([]);
+    this.send({ kind: 'list' });
+    return new Promise((resolve) => this.#listWaiters.push(resolve));
+  }
+
   send(message: ToThread): void {
     if (this.#worker === undefined) this.#unsent.push(message);
     else this.#worker.postMessage(message);
@@ -199,7 +210,7 @@ export class ConnectionThread {
   }
 
   #receive(message: FromThread): void {
-    const { loggers, writeAudit, onCounts, http } = this.#ports;
+    const { loggers, writeAudit, onCounts, http, connections } = this.#ports;
     switch (message.kind) {
       case 'log':
         return loggers[message.caller][message.level](message.text, message.fields);
@@ -211,9 +222,11 @@ export class ConnectionThread {
       case 'counts':
         onCounts(message.counts, message.reads);
         return this.#countWaiters.shift()?.();
+      case 'listed':
+        return this.#listWaiters.shift()?.(message.rows);
       case 'http': {
         const socket = new PortSocket(message.port);
-        setOrigin(socket, message.origin);
+        setOrigin(socket, connections.add(socket, message.origin, message.id));
         return void http.emit('connection', socket);
       }
       case 'closed':

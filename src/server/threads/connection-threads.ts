@@ -7,6 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { SharedMessages } from '../../grpc/index.ts';
 import type { Config } from '../../member/config/config.ts';
 import type { Member } from '../../member/runtime/member.ts';
+import type { ClientRow } from '../../pb/index.ts';
 import { counter, type SeriesGroup } from '../metrics-page/series.ts';
 import type { ClientPortFacts, ClientThreads } from '../net/member-listeners.ts';
 import { presizeYoungGenerations } from '../platform/memory/young-generation.ts';
@@ -110,6 +111,18 @@ export class ConnectionThreads implements ClientThreads {
     await Promise.race([counted, sleep(COUNTS_MS, undefined, { ref: false })]);
   }
 
+  /** The client connections of all threads, including the main thread. */
+  async list(): Promise<ClientRow[]> {
+    const listed = await Promise.all(this.#threads.map((thread) => thread.list()));
+    return [...this.#ports.connections.rows(), ...listed.flat()];
+  }
+
+  /** Destroys a client connection, on whichever thread it is. */
+  disconnect(id: string): void {
+    this.#ports.connections.close(id);
+    for (const thread of this.#threads) thread.send({ kind: 'disconnect', id });
+  }
+
   /** Open connections on all connection threads; the main thread's are not included. */
   get connections(): number {
     return this.#threads.reduce((sum, { connections }) => sum + connections, 0);
@@ -141,7 +154,7 @@ export class ConnectionThreads implements ClientThreads {
   #startOnce({ http, held, certificate, giveBack }: ClientPortFacts): readonly ConnectionThread[] {
     if (this.#hasStarted) return this.#threads;
     this.#hasStarted = true;
-    const { member, loggers, table, writeAudit, onHandlerError, fatal } = this.#ports;
+    const { member, loggers, table, writeAudit, onHandlerError, fatal, connections } = this.#ports;
     const threads = this.#count;
     loggers['etcd-ts'].info('starting connection threads', { threads });
     const { sharedRows, youngGeneration } = this.#config.memory.shares;
@@ -168,6 +181,7 @@ export class ConnectionThreads implements ClientThreads {
             table,
             shared: messages,
             http,
+            connections,
             loggers,
             writeAudit,
             onCounts,

@@ -21,6 +21,7 @@ import { RequestMeters } from '../../member/meters/request-meters.ts';
 import { SharedStatus } from '../../member/runtime/state/thread-mirror.ts';
 import { HttpAccess } from '../http/http-access.ts';
 import { JsonGateway } from '../http/json/json-gateway.ts';
+import { ConnectionTable } from '../net/connection-table.ts';
 import { FileReserve } from '../net/file-reserve.ts';
 import { ListeningPorts } from '../net/listening-ports.ts';
 import { ServerTls } from '../net/tls/server-tls.ts';
@@ -89,6 +90,7 @@ const grpc = new GrpcServer(threadTable(reads, config, fastPathPorts), config, {
 });
 const held = new MemoryBudget(config.memory.shares.clientBuffers, data.held, data.number);
 const ports = new ListeningPorts(config, logger, held);
+const connections = new ConnectionTable({ clock, scheduler });
 
 collectGarbagePeriodically();
 collectNearLimit();
@@ -99,17 +101,19 @@ async function serve(): Promise<void> {
   const tls =
     data.certificate &&
     config.clientTls &&
-    (await ServerTls.load(config.clientTls, data.certificate));
+    (await ServerTls.load(config.clientTls, data.certificate, logger));
   const port = await ports.open({ points, tls, listens: false });
   const status = new SharedStatus(member.status);
   const access = new HttpAccess(config, () => ({ isEnabled: status.load().isAuthEnabled }));
   const gateway = config.enableGrpcGateway ? new JsonGateway(config, grpc) : undefined;
-  const http = threadHttpServer({ access, gateway }, (origin) => {
+  const http = threadHttpServer({ access, gateway }, ({ meter, ...origin }) => {
     const { port1, port2 } = new MessageChannel();
-    parent.postMessage({ kind: 'http', port: port2, origin } satisfies FromThread, [port2]);
+    parent.postMessage({ kind: 'http', port: port2, origin, id: meter?.id } satisfies FromThread, [
+      port2,
+    ]);
     return new PortSocket(port1);
   });
-  port.serve({ grpc, http });
+  port.serve({ grpc, http, table: connections });
   const { openFilesLimit } = readProcessFacts();
   const reserve = new FileReserve(openFilesLimit, 'client', { logger, clock });
   const closed = (): void => void Atomics.sub(data.connections, 0, 1);
@@ -137,6 +141,10 @@ function handle(message: ToThread): void {
     case 'count':
       // Deferred, because calls that completed in this turn are measured at its end.
       return scheduler.defer(sendCounts);
+    case 'list':
+      return send({ kind: 'listed', rows: connections.rows() });
+    case 'disconnect':
+      return connections.close(message.id);
     case 'reload':
       return records.use(message.config);
     case 'stop-accepting':

@@ -9,6 +9,7 @@ import type { RelayPlan } from '../../grpc/index.ts';
 import type { Config } from '../../member/config/config.ts';
 import type { CertificateFiles } from '../../member/config/tls/tls-config.ts';
 import type { SharedMember } from '../../member/runtime/state/thread-mirror.ts';
+import type { ClientRow } from '../../pb/index.ts';
 import type { ConnectionOrigin } from '../net/connection-origin.ts';
 import { transferAll, transferList } from '../platform/workers/transfer-list.ts';
 import type { HandoffSocket } from './socket-passing.ts';
@@ -37,9 +38,11 @@ export interface ConnectionThreadData {
   readonly connections: Int32Array;
 }
 
-/** Each `count` gets one `counts` in response, and `close` gets `closed`. */
+/** Each `count` gets one `counts` in response, `list` gets `listed`, and `close` gets `closed`. */
 export type ToThread =
   | { readonly kind: 'count' }
+  | { readonly kind: 'list' }
+  | { readonly kind: 'disconnect'; readonly id: string }
   | { readonly kind: 'reload'; readonly config: Config }
   | { readonly kind: 'stop-accepting' }
   | { readonly kind: 'close'; readonly graceMs: number };
@@ -51,7 +54,13 @@ export type ToThread =
  */
 export type FromThread =
   | { readonly kind: 'counts'; readonly counts: ThreadCounts; readonly reads: number }
-  | { readonly kind: 'http'; readonly port: MessagePort; readonly origin: ConnectionOrigin }
+  | { readonly kind: 'listed'; readonly rows: ClientRow[] }
+  | {
+      readonly kind: 'http';
+      readonly port: MessagePort;
+      readonly origin: Omit<ConnectionOrigin, 'meter'>;
+      readonly id: string | undefined;
+    }
   | { readonly kind: 'pages'; readonly pages: readonly ArrayBuffer[] }
   | { readonly kind: 'audit'; readonly lines: string }
   | {

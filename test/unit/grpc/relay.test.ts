@@ -311,11 +311,10 @@ describe('a relay between threads', () => {
         relay.seen.nowMs = order.push(call.metadata('token'));
       },
     });
-    const open = (token: string, origin: object) =>
-      relay.open(Object.assign(new FakeUnaryCall({ token }), { peer: '@', origin }));
-    const noisy = {};
-    for (let at = 0; at < 100; at++) open('noisy', noisy);
-    open('quiet', {});
+    const open = (token: string, connection: string) =>
+      relay.open(Object.assign(new FakeUnaryCall({ token }), { peer: '@', connection }));
+    for (let at = 0; at < 100; at++) open('noisy', 'a');
+    open('quiet', 'b');
     relay.settle();
     assert.ok(order.slice(0, 20).includes('quiet'));
   });

@@ -71,7 +71,6 @@ export class ChangeNotes {
       isLeaseEnd: leaseEnd !== undefined,
       isExpiry: leaseEnd === 'expiry',
       isRevocation: leaseEnd === 'revocation',
-      address: '',
     };
   }
 

@@ -12,13 +12,11 @@ import { ServerError } from '../../../member/cluster/server-error.ts';
 import { SLOW_CALLS_MAX } from '../../../member/meters/slow-calls.ts';
 import type { Member } from '../../../member/runtime/member.ts';
 import {
-  Author,
   ConsoleService,
   MemberChoice,
   MemberFacts,
   type MemberRow,
   type MembersResponse,
-  OriginRequest,
   SeriesRequest,
   SeriesResponse,
   SlowRequestsResponse,
@@ -35,7 +33,6 @@ import { withConditions } from './shown-conditions.ts';
 const TIMEOUTS_MS: Readonly<Record<StatusRpc, number>> = {
   facts: 1000,
   series: 1000,
-  origin: 1000,
   slow: 1500,
   'hand-over': 10_000,
   defragment: 3_600_000,
@@ -67,8 +64,7 @@ export class ClusterMethods {
   }
 
   entries({ forUsers, forRoot }: ConsoleMethods): ServiceEntry[] {
-    const { Members, Series, Origin, SlowRequests, DefragmentMember, MakeLeader } =
-      ConsoleService.methods;
+    const { Members, Series, SlowRequests, DefragmentMember, MakeLeader } = ConsoleService.methods;
     const { raft } = this.#ports.member;
     return [
       forUsers(Members, () => this.#members()),
@@ -77,7 +73,6 @@ export class ClusterMethods {
           await this.#callMember(request.member, 'series', SeriesRequest.encode(request)),
         ),
       ),
-      forRoot(Origin, (request) => this.#origin(request)),
       forRoot(SlowRequests, () => this.#slowRequests()),
       forRoot(DefragmentMember, ({ id }) => this.#callMember(id, 'defragment').then(() => ({}))),
       forRoot(MakeLeader, async (choice) => {
@@ -96,7 +91,7 @@ export class ClusterMethods {
       defined(member.cluster.member(id), 'the member must exist'),
       rpc,
       body,
-      TIMEOUTS_MS[rpc],
+      { timeoutMs: TIMEOUTS_MS[rpc] },
     );
   }
 
@@ -175,14 +170,5 @@ export class ClusterMethods {
     );
     const requests = responses.flatMap((body) => SlowRequestsResponse.decode(body).requests);
     return { requests: requests.sort((a, b) => b.timeMs - a.timeMs).slice(0, SLOW_CALLS_MAX) };
-  }
-
-  async #origin(request: OriginRequest): Promise<Author> {
-    const responses = this.#ports.member.cluster.members.map(({ id }) =>
-      this.#callMember(id, 'origin', OriginRequest.encode(request)).catch(() => EMPTY_BYTES),
-    );
-    return Author.decode(
-      (await Promise.all(responses)).find(({ length }) => length > 0) ?? EMPTY_BYTES,
-    );
   }
 }

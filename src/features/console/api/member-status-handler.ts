@@ -11,10 +11,8 @@ import type { MemberView } from '../../../member/runtime/member-view.ts';
 import { transferLeadership } from '../../../member/runtime/tasks/async-calls.ts';
 import type { MemberTasks } from '../../../member/runtime/tasks/member-tasks.ts';
 import {
-  Author,
   MemberChoice,
   MemberFacts,
-  OriginRequest,
   SeriesRequest,
   SeriesResponse,
   SlowRequestsResponse,
@@ -22,17 +20,16 @@ import {
 } from '../../../pb/generated/console.ts';
 import type { DiskMeters } from '../../../server/metrics-page/disk-series.ts';
 import type { CertificateExpiry } from '../../../server/net/tls/certificate-expiry.ts';
-import { auditedChange } from './audit-search.ts';
 import { RecentSyncs } from './recent-syncs.ts';
 import type { RecordedSeries } from './recorded-series.ts';
 import { shownConditions } from './shown-conditions.ts';
 
 /**
  * The names are on the wire. `facts` is the member's status, `series` its recorded metrics,
- * `origin` the author of a revision according to the audit log, `slow` its slow requests, and
+ * `slow` its slow requests, and
  * `hand-over` a leadership transfer.
  */
-export type StatusRpc = 'facts' | 'series' | 'origin' | 'slow' | 'defragment' | 'hand-over';
+export type StatusRpc = 'facts' | 'series' | 'slow' | 'defragment' | 'hand-over';
 
 export interface MemberStatusPorts {
   readonly member: MemberView &
@@ -65,7 +62,6 @@ export class MemberStatusHandler {
       SeriesResponse.encode(
         this.series?.of(SeriesRequest.decode(body).isDay) ?? SeriesResponse.create(),
       ),
-    origin: async (body) => Author.encode(await this.#origin(OriginRequest.decode(body))),
     slow: async () => SlowRequestsResponse.encode(await this.#slowRequests()),
     defragment: async () => this.#member.defragment().then(() => EMPTY_BYTES),
     'hand-over': async (body) => this.#moveLeader(MemberChoice.decode(body)),
@@ -126,19 +122,6 @@ export class MemberStatusHandler {
     return {
       requests: this.#member.meters.requests.slow.recent.map((call) => ({ ...call, member })),
     };
-  }
-
-  async #origin({ revision, lease }: OriginRequest): Promise<Author> {
-    const { auditLog, name } = this.#config;
-    const line = auditLog && (await auditedChange(auditLog.path, revision, lease));
-    if (line === undefined) return Author.create();
-    return Author.create({
-      timeMs: Date.parse(line.ts) || 0,
-      user: line.user ?? '',
-      member: name,
-      address: line.remote,
-      isRevocation: line.call.endsWith('/LeaseRevoke'),
-    });
   }
 
   #moveLeader({ id }: MemberChoice): Promise<Uint8Array> {

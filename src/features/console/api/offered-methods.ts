@@ -18,7 +18,6 @@ const OWN: Readonly<Record<OwnMethod, NonNullable<Method['console']>>> = {
   RevisionAt: 'read',
   Members: 'read',
   Series: 'read',
-  Origin: 'read',
   SlowRequests: 'read',
   Sizes: 'read',
   Usage: 'read',

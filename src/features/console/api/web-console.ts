@@ -14,7 +14,6 @@ import {
 } from '../../../grpc/index.ts';
 import type { ServiceEntry } from '../../../member/api/decoded-request.ts';
 import type { OpenCalls } from '../../../member/api/open-calls.ts';
-import { hasPublished } from '../../../member/cluster/member.ts';
 import { MvccError } from '../../../mvcc/index.ts';
 import { ConsoleService } from '../../../pb/generated/console.ts';
 import { MaintenanceService, WatchService } from '../../../pb/index.ts';
@@ -178,9 +177,7 @@ export class WebConsole {
 
   /** Until then, a new member may have applied the cluster's keys, but not yet its `auth enable`. */
   get #hasJoined(): boolean {
-    const { cluster } = this.#ports.member;
-    const own = cluster.member(cluster.localId);
-    return own !== undefined && hasPublished(own);
+    return this.#ports.member.cluster.hasJoined;
   }
 
   #record(): void {

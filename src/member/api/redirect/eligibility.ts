@@ -33,3 +33,10 @@ export function isLocalRead(method: Method, request: Uint8Array): boolean {
     isSerializableTxn(operation.request)
   );
 }
+
+/** The metadata with which `etcdutl-ts diff` asks for a member's own keys, right or wrong. */
+export const UNVERIFIED_READ = 'etcd-ts-unverified-read';
+
+export function isUnverifiedRead(call: Call, method: Method, request: Uint8Array): boolean {
+  return call.metadata(UNVERIFIED_READ) === 'true' && isLocalRead(method, request);
+}

@@ -2,6 +2,7 @@
  * Internal methods that the main thread serves for the fast paths of connection threads. They use
  * the relay like any gRPC method, but `threadTable` hides them from clients.
  */
+
 import { assert } from '../../../base/assert.ts';
 import { EMPTY_BYTES } from '../../../base/bytes.ts';
 import type { RelayedMethod, RelayedTable, ServiceTable, UnaryCall } from '../../../grpc/index.ts';
@@ -10,6 +11,7 @@ import type { Member } from '../../runtime/member.ts';
 import { Admission } from '../admission.ts';
 import type { AdmissionOptions } from '../admission-checks.ts';
 import type { Callers } from '../callers.ts';
+import { UNVERIFIED_READ } from '../redirect/eligibility.ts';
 import { rpcFailure } from '../rpc-errors.ts';
 import { READS_CANCEL_REASONS } from '../watch-denial.ts';
 import { proposePuts } from './put-bundle.ts';
@@ -25,6 +27,7 @@ export const RELAYED_METADATA: readonly string[] = [
   'authorization',
   'grpcgateway-accept',
   READS_CANCEL_REASONS,
+  UNVERIFIED_READ,
 ];
 
 export const RANGE_PATH: string = KVService.methods.Range.path;

@@ -4,7 +4,7 @@
 
 import { gateTexts } from '../feature-gates.ts';
 import { flag, ownFlag } from '../flag.ts';
-import { bool, gates, strings, text, urls } from '../kinds.ts';
+import { bool, choice, gates, strings, text, urls } from '../kinds.ts';
 
 const LOG_ROTATION =
   '{"maxsize": 100, "maxage": 0, "maxbackups": 0, "localtime": false, "compress": false}';
@@ -30,6 +30,11 @@ export const LOGGING_FLAGS = {
     text,
     '',
     'Path to the audit log, which has one JSON line for each client request. It is rotated as --log-rotation-config-json specifies. Empty disables.',
+  ),
+  'audit-log-scope': ownFlag(
+    choice(['all', 'changes']),
+    'all',
+    'What the audit log records. "changes" leaves out reads and watches, unless they are denied.',
   ),
   'enable-log-rotation': flag(
     bool,

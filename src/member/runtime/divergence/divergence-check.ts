@@ -269,7 +269,10 @@ export class DivergenceCheck implements PeriodicTask {
     const { comparison } = round;
     const found = comparison.differing.filter((id) => !keeper.unequal.has(id));
     if (found.length > 0 && comparison.outvotedBy.length === 0 && !keeper.isDiverged)
-      this.#ports.logger.error(CONDITIONS.mismatch.log, fieldsOf(round, found));
+      this.#ports.logger.error(CONDITIONS.mismatch.log, {
+        ...fieldsOf(round, found),
+        hint: 'run "etcdutl-ts diff --cluster" to see the keys that differ',
+      });
     for (const id of found) keeper.unequal.add(id);
     for (const id of comparison.agreeing) keeper.unequal.delete(id);
     this.#unrefuted = this.#unrefuted.filter((id) => !comparison.differing.includes(id));

@@ -30,7 +30,7 @@ import {
 
 const OUTVOTED = "this member's state differs from that of a quorum";
 const REMEDY =
-  'stop this member and keep a copy of its data directory. If the other members have the right data, replace it with "etcdutl-ts member replace". If it has the right data itself, stop the others, and rebuild the cluster from it (docs/guide/lost-quorum.md)';
+  'run "etcdutl-ts diff --cluster" to see the keys that differ. Then stop this member and keep a copy of its data directory. If the other members have the right data, replace it with "etcdutl-ts member replace". If it has the right data itself, stop the others, and rebuild the cluster from it (docs/guide/lost-quorum.md)';
 
 /**
  * Binds a stored verdict to its backend (DIVERGE-I4). No snapshot or export has bucket `own`, so the

@@ -113,6 +113,8 @@ export class JsonGateway {
 }
 
 /** Omits the certificate's common name: gateway calls authenticate by token only. */
-function callerOf({ socket }: IncomingMessage): CallOrigin {
-  return { peer: originOf(socket).peer, clientCommonName: undefined };
+function callerOf({ socket, headers }: IncomingMessage): CallOrigin {
+  const { peer, meter } = originOf(socket);
+  meter?.describe(headers.upgrade === undefined ? 'HTTP' : 'WebSocket', headers['user-agent']);
+  return { peer, meter, clientCommonName: undefined };
 }

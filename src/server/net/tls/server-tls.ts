@@ -37,7 +37,7 @@ export class ServerTls {
     const { certificate } = config;
     const files =
       certificate.from === 'files' ? certificate : await selfSigned(certificate, logger);
-    const tls = await ServerTls.load(config, files);
+    const tls = await ServerTls.load(config, files, logger);
     tls.credentials();
     // Loading the system's CAs is slow, so do it before the first handshake.
     if (config.requiresClientCert) tls.trusted();
@@ -45,25 +45,34 @@ export class ServerTls {
   }
 
   /** Reads the files. An unusable one is reported only when it is used. */
-  static async load(config: TlsConfig, files: CertificateFiles): Promise<ServerTls> {
-    const tls = new ServerTls(config, files);
+  static async load(
+    config: TlsConfig,
+    files: CertificateFiles,
+    logger?: Logger,
+  ): Promise<ServerTls> {
+    const tls = new ServerTls(config, files, logger);
     await tls.#credentials.load();
     await tls.#revoked?.load();
     return tls;
   }
 
-  private constructor(config: TlsConfig, files: CertificateFiles) {
+  private constructor(config: TlsConfig, files: CertificateFiles, logger?: Logger) {
     this.config = config;
     this.files = files;
     const { trustedCaFile, crlFile } = config;
     const paths = [files.certFile, files.keyFile, ...(trustedCaFile === '' ? [] : [trustedCaFile])];
-    this.#credentials = new ReloadedFiles(paths, ([certificate, key, authorities]) =>
-      readCredentials(
+    let trusted: Buffer | undefined;
+    this.#credentials = new ReloadedFiles(paths, ([certificate, key, authorities]) => {
+      const credentials = readCredentials(
         defined(certificate, ALL_FILES_READ),
         defined(key, ALL_FILES_READ),
         authorities,
-      ),
-    );
+      );
+      if (authorities !== undefined && trusted?.equals(authorities) === false)
+        logger?.info('reloaded the trusted CAs', { 'trusted-ca-file': trustedCaFile });
+      trusted = authorities;
+      return credentials;
+    });
     if (crlFile === '') return;
     this.#revoked = new ReloadedFiles([crlFile], ([list]) =>
       revokedSerials(defined(list, ALL_FILES_READ)),

@@ -46,10 +46,11 @@ export class ExtensionRpcClient {
     member: ClusterMember,
     name: string,
     body: Uint8Array,
-    timeoutMs: number,
+    { timeoutMs, ...limits }: { readonly timeoutMs: number; readonly responseBytesMax?: number },
   ): Promise<Uint8Array> {
     const who = member.name || hexId(member.id);
     const request = {
+      ...limits,
       path: EXTENSION_PREFIX + name,
       method: 'POST',
       headers: this.#headers,
@@ -77,7 +78,9 @@ export class ExtensionRpcClient {
 
   /** {@link ask} for the short text requests of self-healing and backups. */
   readonly callText: CallPeer = async (member, request, text) =>
-    Buffer.from(await this.ask(member, request, Buffer.from(text), TEXT_TIMEOUT_MS)).toString();
+    Buffer.from(
+      await this.ask(member, request, Buffer.from(text), { timeoutMs: TEXT_TIMEOUT_MS }),
+    ).toString();
 
   close(): void {
     this.#agents.destroy();

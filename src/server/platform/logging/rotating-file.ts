@@ -159,6 +159,20 @@ async function compress(path: string): Promise<void> {
   await unlink(path);
 }
 
+/** The log at `path` and its rotated files, newest first. */
+export async function retainedLogs(path: string): Promise<string[]> {
+  const directory = dirname(path);
+  // While a file is being compressed, only the plain one is complete.
+  const names = backupsOf(path, await readdir(directory)).map(
+    (backup) => backup.names.toSorted()[0],
+  );
+  return [path, ...names.map((name = '') => join(directory, name))];
+}
+
+export function isCompressedLog(path: string): boolean {
+  return path.endsWith(COMPRESSED);
+}
+
 /** The rotated files of the log at `path` that all users may read. */
 export function exposedBackups(path: string): string[] {
   if (process.platform === 'win32') return [];

@@ -142,6 +142,7 @@ const V2_FLAGS: Readonly<Record<string, string>> = {
 /** Flags that only etcd-ts has. */
 const OWN_FLAGS: Readonly<Record<string, string>> = {
   'audit-log-path': '',
+  'audit-log-scope': 'all',
   'root-password-file': '',
   'backup-url': '',
   'backup-interval': '6h',

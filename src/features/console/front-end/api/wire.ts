@@ -56,6 +56,7 @@ type Some<T> = T extends (infer Item)[]
     : T;
 
 type Methods = (typeof ConsoleService)['methods'] &
+  (typeof pb.ActivityService)['methods'] &
   (typeof pb.KVService)['methods'] &
   (typeof pb.WatchService)['methods'] &
   (typeof pb.LeaseService)['methods'] &

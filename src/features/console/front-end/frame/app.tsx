@@ -5,6 +5,7 @@ import { isLoginNeeded } from '../api/login.ts';
 import { lastSession, pollSession } from '../api/session.ts';
 import { AccessPage } from '../pages/access/access-page.tsx';
 import { ChartsPage } from '../pages/charts-page.tsx';
+import { ClientsPage } from '../pages/clients/clients-page.tsx';
 import { ClusterPage } from '../pages/cluster/cluster-page.tsx';
 import { KeysPage } from '../pages/keys/keys-page.tsx';
 import { LeasesPage } from '../pages/leases/leases-page.tsx';
@@ -25,6 +26,7 @@ const VIEWS = {
   keys: KeysPage,
   live: WatchPage,
   leases: LeasesPage,
+  clients: ClientsPage,
   access: AccessPage,
   usage: UsagePage,
   care: MaintenancePage,

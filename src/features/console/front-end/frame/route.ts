@@ -7,6 +7,7 @@ export const PAGES = [
   'keys',
   'live',
   'leases',
+  'clients',
   'access',
   'usage',
   'care',

@@ -11,6 +11,7 @@ export const PAGE_LETTERS: Readonly<Record<PageName, string>> = {
   keys: 'k',
   live: 'w',
   leases: 'l',
+  clients: 'i',
   access: 'a',
   usage: 'u',
   care: 'm',

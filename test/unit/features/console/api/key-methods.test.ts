@@ -1,9 +1,7 @@
 import assert from 'node:assert/strict';
-import { rmSync, writeFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { NOBODY } from '../../../../../src/auth/index.ts';
 import { EMPTY_BYTES, fromLatin1, latin1 } from '../../../../../src/base/bytes.ts';
-import { auditedChange } from '../../../../../src/features/console/api/audit-search.ts';
 import { ChangeNotes, NOTES_MAX } from '../../../../../src/features/console/api/change-notes.ts';
 import { consoleMethods } from '../../../../../src/features/console/api/console-method.ts';
 import { KeyMethods, VERSIONS_MAX } from '../../../../../src/features/console/api/key-methods.ts';
@@ -24,7 +22,6 @@ import {
 } from '../../../../../src/pb/generated/console.ts';
 import { CompactionRequest, CompactionResponse } from '../../../../../src/pb/index.ts';
 import { SimMember } from '../../../../sim/sim-member.ts';
-import { temporaryFolder } from '../../../../support/processes.ts';
 import { FakeUnaryCall } from '../../../../support/server/fake-calls.ts';
 import { answered, written } from '../../../../support/server/requests.ts';
 
@@ -138,27 +135,6 @@ describe("the console's view of keys", () => {
     );
     notes.note(NOTES_MAX + 9, put, 0);
     assert.equal(notes.authorOf(NOTES_MAX + 7, []), undefined);
-  });
-
-  it('audit log search finds the write that created a revision, not a read', async (t) => {
-    const directory = temporaryFolder();
-    t.after(() => rmSync(directory, { recursive: true }));
-    const lines = Array.from({ length: 100_000 }, (_, at) =>
-      JSON.stringify({
-        user: `u${at}`,
-        revision: at >> 1,
-        changed: at % 4 === 3 || undefined,
-        code: 'OK',
-      }),
-    );
-    writeFileSync(`${directory}/audit`, lines.join('\n'));
-    const found = await Promise.all(
-      [1, 30_001, 49_999, 30_000].map((revision) => auditedChange(`${directory}/audit`, revision)),
-    );
-    assert.deepEqual(
-      found.map((line) => line?.user),
-      ['u3', 'u60003', 'u99999', undefined],
-    );
   });
 
   it('deltaQuantile uses only the observations between two histogram readings', () => {

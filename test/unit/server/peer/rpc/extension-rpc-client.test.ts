@@ -13,7 +13,9 @@ it('a high-latency peer -> networkMs is added to the timeout', async (t) => {
   const peer = { id: 2n, name: 'far', peerURLs, clientURLs: [], isLearner: false };
   const ask = (networkMs: number): Promise<Uint8Array> => {
     const client = new ExtensionRpcClient(1n, networkMs);
-    return client.ask(peer, 'report', new Uint8Array(), 20).finally(() => client.close());
+    return client
+      .ask(peer, 'report', new Uint8Array(), { timeoutMs: 20 })
+      .finally(() => client.close());
   };
   assert.equal(Buffer.from(await ask(60_000)).toString(), 'late');
   await assert.rejects(ask(0), { code: 'Unavailable' });

@@ -12,6 +12,7 @@ import { Loaded } from '../../parts/states.tsx';
 import { Diff, ValueView } from '../../parts/value-view.tsx';
 import { count, dateTime } from '../../texts/numbers.ts';
 import { t } from '../../texts/texts.ts';
+import { Audited, useAuditedChanges, withAuthors } from './audited-changes.tsx';
 import { editKey } from './edit-dialog.tsx';
 import { type Version, VersionActions } from './version-actions.tsx';
 
@@ -110,7 +111,9 @@ function covers({ newest, versions, more }: Past, wanted: number): boolean {
   );
 }
 
-function Versions({ past, ...props }: KeyProps & { past: Past }) {
+function Versions({ past: known, ...props }: KeyProps & { past: Past }) {
+  const found = useAuditedChanges(known.versions);
+  const past = { ...known, versions: withAuthors(known.versions, found) };
   const { name, folder } = props;
   const { revision } = route.value;
   const at = past.versions.findIndex((one) => revision === 0 || one.revision <= revision);
@@ -154,9 +157,7 @@ function Versions({ past, ...props }: KeyProps & { past: Past }) {
         </>
       )}
       <History {...props} past={past} at={at} />
-      {session().isRoot && (
-        <Origin revision={version.revision} lease={version.isDelete ? before?.lease : 0n} />
-      )}
+      <Audited revision={version.revision} found={found} />
       {before === undefined ? (
         <p class="quiet">{t.oldestVersion}</p>
       ) : (
@@ -215,22 +216,5 @@ function History({
         ))}
       </div>
     </>
-  );
-}
-
-/** The line of an audit log about a revision, if any member has one. */
-function Origin({ revision, lease = 0n }: { revision: number; lease: bigint | undefined }) {
-  const found = useLoad((stop) => call('Origin', { revision, lease }, stop), [revision]).result
-    ?.data;
-  if (found === undefined || found.timeMs === 0) return null;
-  return (
-    <p class="quiet">
-      {t.audited(
-        nowMs() - found.timeMs,
-        visible(found.user) || t.anonymous,
-        found.address,
-        found.member,
-      )}
-    </p>
   );
 }

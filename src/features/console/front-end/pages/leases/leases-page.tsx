@@ -12,6 +12,7 @@ import { Buttons, Menu } from '../../parts/menu.tsx';
 import { Empty, Loaded, NotOnLearner } from '../../parts/states.tsx';
 import { countdown } from '../../texts/numbers.ts';
 import { t } from '../../texts/texts.ts';
+import { Renewers } from '../clients/clients-page.tsx';
 import { grantLeaseAction, leaseActions } from './lease-actions.tsx';
 
 const PAGE_LEASES = 25;
@@ -103,38 +104,43 @@ function Row({ lease, keysShown }: { lease: ShownLease; keysShown: number }) {
 function Leases({ query }: { query: Bytes }) {
   const [offset, setOffset] = useState(0);
   const load = useLoad((stop) => readPage(query, offset, stop), [offset], 5000);
+  const only =
+    query === '' || load.result?.data.total !== 1 ? undefined : load.result.data.leases[0];
   return (
-    <Loaded of={load}>
-      {({ total, leases, searchedKeys }) => (
-        <section class="box cards">
-          {total === 0 ? (
-            <Empty icon={Timer} text={query === '' ? t.noLeases : t.nothingFound} />
-          ) : (
-            <>
-              <div class="head">
-                <h2>{t.leaseCount(total)}</h2>
-                {offset > 0 && (
-                  <Button act={() => setOffset(offset - PAGE_LEASES)}>{t.previous}</Button>
-                )}
-                {offset + PAGE_LEASES < total && (
-                  <Button act={() => setOffset(offset + PAGE_LEASES)}>{t.next}</Button>
-                )}
-              </div>
-              <Table
-                label={t.pages.leases}
-                heads={[t.lease, t.timeLeft, t.grantedTtl, t.pages.keys, t.actions]}
-              >
-                {leases.map((lease) => (
-                  <Row key={String(lease.ID)} lease={lease} keysShown={total === 1 ? 1000 : 3} />
-                ))}
-              </Table>
-            </>
-          )}
-          {searchedKeys > 0 && <p class="box warn">{t.searchedKeys(searchedKeys)}</p>}
-          {query === '' && !session().isRoot && <p class="quiet">{t.ownLeases}</p>}
-        </section>
-      )}
-    </Loaded>
+    <>
+      <Loaded of={load}>
+        {({ total, leases, searchedKeys }) => (
+          <section class="box cards">
+            {total === 0 ? (
+              <Empty icon={Timer} text={query === '' ? t.noLeases : t.nothingFound} />
+            ) : (
+              <>
+                <div class="head">
+                  <h2>{t.leaseCount(total)}</h2>
+                  {offset > 0 && (
+                    <Button act={() => setOffset(offset - PAGE_LEASES)}>{t.previous}</Button>
+                  )}
+                  {offset + PAGE_LEASES < total && (
+                    <Button act={() => setOffset(offset + PAGE_LEASES)}>{t.next}</Button>
+                  )}
+                </div>
+                <Table
+                  label={t.pages.leases}
+                  heads={[t.lease, t.timeLeft, t.grantedTtl, t.pages.keys, t.actions]}
+                >
+                  {leases.map((lease) => (
+                    <Row key={String(lease.ID)} lease={lease} keysShown={total === 1 ? 1000 : 3} />
+                  ))}
+                </Table>
+              </>
+            )}
+            {searchedKeys > 0 && <p class="box warn">{t.searchedKeys(searchedKeys)}</p>}
+            {query === '' && !session().isRoot && <p class="quiet">{t.ownLeases}</p>}
+          </section>
+        )}
+      </Loaded>
+      {only !== undefined && session().isRoot && <Renewers lease={only.ID} />}
+    </>
   );
 }
 

@@ -94,11 +94,11 @@ export const cluster = {
     ],
     differsFromEtcd: (name: string) => [
       `The data of ${name} differs from etcd's`,
-      'Either side may be wrong, and both keep serving. Keep their data directories, and see the manual on comparing with etcd.',
+      'Either side may be wrong. Keep the data directories, and find the keys that differ with “etcdutl-ts diff --cluster”.',
     ],
     differing: (names: string) => [
       `Members have different data: ${names}`,
-      'They all keep serving, so clients may get different results. Start any member that is down, and see the manual on divergence.',
+      'They all keep serving, so clients may get different results. Start any member that is down. “etcdutl-ts diff --cluster” shows the keys that differ, and the manual how to break a tie.',
     ],
     repairing: (name: string) => [
       `${name} is repairing diverged data`,

@@ -7,6 +7,7 @@ export const general = {
     keys: 'Keys',
     live: 'Watch',
     leases: 'Leases',
+    clients: 'Clients',
     access: 'Access',
     care: 'Maintenance',
     usage: 'Usage',

@@ -87,11 +87,11 @@ export const cluster: typeof english = {
     ],
     differsFromEtcd: (name) => [
       `${name} 的数据与 etcd 不一致`,
-      '任何一方都可能有误，双方仍在提供服务。请保留它们的数据目录，并参阅手册中与 etcd 比对的说明。',
+      '任何一方都可能有误。请保留各数据目录，并用“etcdutl-ts diff --cluster”找出不一致的键。',
     ],
     differing: (names) => [
       `成员之间的数据不一致：${names}`,
-      '这些成员仍在提供服务，客户端可能得到不同的结果。请启动已停止的成员，并参阅手册中关于数据不一致的说明。',
+      '这些成员仍在提供服务，客户端可能得到不同的结果。请启动已停止的成员。“etcdutl-ts diff --cluster”可显示不一致的键，处理方法见手册。',
     ],
     repairing: (name) => [`${name} 正在修复不一致的数据`, '修复完成之前，它会拒绝客户端请求。'],
     noBackup: (name) => [`${name} 上的备份失败`, '最近的写入可能无法恢复。'],

@@ -7,6 +7,7 @@ export const general: typeof english = {
     keys: '键',
     live: '监听',
     leases: '租约',
+    clients: '客户端',
     access: '权限',
     care: '维护',
     usage: '空间',

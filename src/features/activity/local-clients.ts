@@ -1,0 +1,84 @@
+/** Lists the clients of this member: the connections of all threads, with their watchers and leases. */
+
+import { hostOf } from '../../base/host-of.ts';
+import type { LeaseRenewers, Renewer } from '../../member/api/lease-renewers.ts';
+import type { OpenCalls } from '../../member/api/open-calls.ts';
+import type { MemberView } from '../../member/runtime/member-view.ts';
+import { ClientRow, type ListClientsRequest, type ListClientsResponse } from '../../pb/index.ts';
+import { arranged, detailsMax, merged } from './client-rows.ts';
+
+const KEY_BYTES_MAX = 128;
+
+export interface LocalClientsPorts {
+  readonly name: string;
+  readonly member: Pick<MemberView, 'clock' | 'store'>;
+  readonly calls: Pick<OpenCalls, 'watches'>;
+  readonly renewers: Pick<LeaseRenewers, 'all'>;
+  /** A connection has two rows if one thread has its socket, and another serves its HTTP requests. */
+  readonly connections: () => Promise<ClientRow[]>;
+}
+
+export async function localClients(
+  request: ListClientsRequest,
+  ports: LocalClientsPorts,
+): Promise<ListClientsResponse> {
+  const rows = merged(await ports.connections(), ({ id }) => id || undefined);
+  const open = new Map(rows.map((row) => [row.id, row]));
+  addWatchers(open, detailsMax(request), ports);
+  const renewing = addLeases(rows, request, ports);
+  const wanted = (request.lease === 0n ? rows : renewing).filter(({ id }) =>
+    [id, ''].includes(request.id),
+  );
+  for (const row of wanted) row.member = ports.name;
+  return { ...arranged(wanted, request), notAsked: [] };
+}
+
+function addWatchers(
+  open: ReadonlyMap<string, ClientRow>,
+  listedMax: number,
+  { calls, member }: LocalClientsPorts,
+): void {
+  for (const [{ connection }, watch] of calls.watches) {
+    const row = connection === undefined ? undefined : open.get(connection);
+    if (row === undefined) continue;
+    row.watchers += watch.watchers;
+    const listed = watch
+      .list(listedMax, member.store.currentRevision)
+      .map(({ key, rangeEnd, lag }) => ({
+        key: key.slice(0, KEY_BYTES_MAX),
+        rangeEnd: rangeEnd.slice(0, KEY_BYTES_MAX),
+        lag,
+      }));
+    row.firstWatchers = [...row.firstWatchers, ...listed]
+      .sort((a, b) => b.lag - a.lag)
+      .slice(0, listedMax);
+    row.lag = row.firstWatchers[0]?.lag ?? 0;
+  }
+}
+
+/** Returns the rows that have renewed a lease. A client that has long been gone gets a new one. */
+function addLeases(
+  rows: ClientRow[],
+  request: ListClientsRequest,
+  { renewers, member }: LocalClientsPorts,
+): ClientRow[] {
+  const clientOf = (address: string, user = ''): string => JSON.stringify([hostOf(address), user]);
+  const byName = new Map(rows.map((row) => [row.id || clientOf(row.address, row.user), row]));
+  const rowOf = ({ connection = '', peer, user = '' }: Renewer): ClientRow => {
+    const known = byName.get(connection) ?? byName.get(clientOf(peer, user));
+    if (known !== undefined) return known;
+    const row = ClientRow.create({ address: hostOf(peer), user });
+    byName.set(clientOf(peer, user), row);
+    rows.push(row);
+    return row;
+  };
+  const nowMs = member.clock.monotonicMs();
+  for (const [id, renewer] of renewers.all) {
+    if (request.lease !== 0n && id !== request.lease) continue;
+    const row = rowOf(renewer);
+    const agoMs = Math.round(nowMs - renewer.renewedMs);
+    row.renewedMs = row.leases++ === 0 ? agoMs : Math.min(row.renewedMs, agoMs);
+    if (row.firstLeases.length < detailsMax(request)) row.firstLeases.push(id);
+  }
+  return rows.filter(({ leases }) => leases > 0);
+}

@@ -1,0 +1,170 @@
+/** Serves the Activity service, and this member's part of it to the other members. */
+import { randomBytes } from 'node:crypto';
+import { EMPTY_BYTES } from '../../../base/bytes.ts';
+import { messageOf } from '../../../base/error-text.ts';
+import { SerialQueue } from '../../../base/serial-queue.ts';
+import { RpcError } from '../../../grpc/index.ts';
+import { type ServiceEntry, unary } from '../../../member/api/decoded-request.ts';
+import { unexpectedFailure } from '../../../member/api/rpc-errors.ts';
+import type { Config } from '../../../member/config/config.ts';
+import {
+  ActivityService,
+  CloseClientRequest,
+  FindAuthorsRequest,
+  FindAuthorsResponse,
+  ListClientsRequest,
+  ListClientsResponse,
+  type MethodDescriptor,
+} from '../../../pb/index.ts';
+import type { Feature, FeatureHost } from '../../feature.ts';
+import { AskMembers } from '../ask-members.ts';
+import { arranged, checkListing } from '../client-rows.ts';
+import { type LocalClientsPorts, localClients } from '../local-clients.ts';
+import { AuditSearch } from './audit-search.ts';
+
+const LIST_MS = 2000;
+const SEARCH_MS = 10_000;
+const CHANGES_MAX = 1000;
+/** For 20,000 rows with the longest texts. */
+const RESPONSE_BYTES_MAX = 48 * 1024 * 1024;
+
+export interface ActivityDependencies
+  extends Pick<LocalClientsPorts, 'calls' | 'renewers' | 'connections'> {
+  readonly closeConnection: (id: string) => void;
+  /** As last reloaded. */
+  readonly auditLog: () => Config['auditLog'];
+}
+
+export function openActivity(host: FeatureHost, dependencies: ActivityDependencies): Feature {
+  const activity = new Activity(host, dependencies);
+  const { ListClients, CloseClient, FindAuthors } = ActivityService.methods;
+  const method = <Request extends object, Response>(
+    { path, request, response }: MethodDescriptor<Request, Response>,
+    serve: (request: Request) => Promise<Response>,
+  ): ServiceEntry =>
+    unary(path, request, (call, decoded) => {
+      serve(decoded).then(
+        (result) => call.reply(response.encode(result)),
+        (error: unknown) =>
+          call.fail(error instanceof RpcError ? error : unexpectedFailure(error, host.member)),
+      );
+    });
+  return {
+    peerRequests: activity.members.peerRequests,
+    methods: [
+      method(ListClients, (request) => activity.list(request)),
+      method(CloseClient, (request) => activity.close(request)),
+      method(FindAuthors, (request) => activity.findAuthors(request)),
+    ],
+  };
+}
+
+class Activity {
+  readonly members: AskMembers<'clients' | 'close-client' | 'authors'>;
+  readonly #ports: FeatureHost & ActivityDependencies & LocalClientsPorts;
+  /** One search at a time bounds the memory and the open files. */
+  readonly #searches = new SerialQueue();
+
+  constructor(host: FeatureHost, dependencies: ActivityDependencies) {
+    const { config, member, extensionRpc } = host;
+    this.#ports = { ...host, ...dependencies, name: config.name };
+    const list = async (body: Uint8Array) =>
+      localClients(ListClientsRequest.decode(body), this.#ports);
+    this.members = new AskMembers(
+      {
+        clients: {
+          timeoutMs: LIST_MS,
+          serve: async (body) => ListClientsResponse.encode(await list(body)),
+        },
+        'close-client': {
+          timeoutMs: LIST_MS,
+          serve: (body) => this.#closeHere(CloseClientRequest.decode(body)),
+        },
+        authors: {
+          timeoutMs: SEARCH_MS + LIST_MS,
+          serve: (body) => this.#searchHere(FindAuthorsRequest.decode(body)),
+        },
+      },
+      {
+        member,
+        newTicket: () => randomBytes(16),
+        ask: (peer, name, body, timeoutMs) =>
+          extensionRpc.ask(peer, name, body, { timeoutMs, responseBytesMax: RESPONSE_BYTES_MAX }),
+      },
+    );
+  }
+
+  async list(request: ListClientsRequest): Promise<ListClientsResponse> {
+    checkListing(request);
+    const { responses, notAsked } = await this.members.askAll(
+      'clients',
+      ListClientsRequest.encode(request),
+    );
+    const lists = responses.map((body) => ListClientsResponse.decode(body));
+    const { rows, more } = arranged(
+      lists.flatMap((list) => list.rows),
+      request,
+    );
+    return { rows, more: more || lists.some((list) => list.more), notAsked };
+  }
+
+  async close(request: CloseClientRequest): Promise<object> {
+    const { responses, notAsked } = await this.members.askAll(
+      'close-client',
+      CloseClientRequest.encode(request),
+    );
+    if (responses.some(({ length }) => length > 0)) return {};
+    const others =
+      notAsked.length === 0 ? '' : `; not asked: ${notAsked.map(({ name }) => name).join(', ')}`;
+    throw new RpcError('NotFound', `no member has an open connection with that ID${others}`);
+  }
+
+  async findAuthors(request: FindAuthorsRequest): Promise<FindAuthorsResponse> {
+    if (request.changes.length > CHANGES_MAX)
+      throw new RpcError(
+        'InvalidArgument',
+        `at most ${CHANGES_MAX} changes can be looked up at once`,
+      );
+    const { responses, notAsked } = await this.members.askAll(
+      'authors',
+      FindAuthorsRequest.encode(request),
+    );
+    const found = responses.map((body) => FindAuthorsResponse.decode(body));
+    return {
+      changes: found.flatMap(({ changes }) => changes),
+      notAsked: [...notAsked, ...found.flatMap((one) => one.notAsked)],
+    };
+  }
+
+  /** Resolves to one byte if this member had the connection. */
+  async #closeHere({ id }: CloseClientRequest): Promise<Uint8Array> {
+    const { connections, closeConnection, logger } = this.#ports;
+    const row = (await connections()).find((one) => one.id === id && id !== '');
+    if (row === undefined) return EMPTY_BYTES;
+    logger.info('closing a client connection at the request of an operator', {
+      remote: row.address,
+      user: row.user,
+    });
+    closeConnection(id);
+    return Uint8Array.of(1);
+  }
+
+  async #searchHere({ changes }: FindAuthorsRequest): Promise<Uint8Array> {
+    const { auditLog, name } = this.#ports;
+    const path = auditLog()?.path;
+    const signal = AbortSignal.timeout(SEARCH_MS);
+    const search = new AuditSearch(changes, signal);
+    const reason =
+      path === undefined
+        ? 'it has no audit log'
+        : await this.#searches
+            .run(() => search.run(path))
+            .catch((error: unknown) =>
+              signal.aborted ? `the search took over ${SEARCH_MS / 1000} s` : messageOf(error),
+            );
+    return FindAuthorsResponse.encode({
+      changes: search.found.map((change) => ({ ...change, member: name })),
+      notAsked: typeof reason === 'string' ? [{ name, reason }] : [],
+    });
+  }
+}

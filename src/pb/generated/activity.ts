@@ -1,0 +1,1006 @@
+// Generated from proto/activity.proto by tools/codegen (npm run generate); do not edit.
+import { EMPTY_BYTES } from '../../base/bytes.ts';
+import type { MessageCodec, MethodDescriptor } from '../runtime/codec.ts';
+import { Reader } from '../runtime/reader.ts';
+import { sharedWriter, type Writer } from '../runtime/writer.ts';
+
+/** etcdts.ListClientsRequest. */
+export interface ListClientsRequest {
+  /**
+   * A column: member, address, user, certificate, agent, protocol, method, age, connections, calls,
+   * errors, bytes, watchers, lag or leases. The default is calls.
+   */
+  sort: string;
+  /** Empty for connections, "user" or "host". */
+  group: string;
+  /** The default is 100, and the maximum 20,000. */
+  limit: number;
+  /** Only this connection, with up to 1,000 of its watchers and leases. */
+  id: string;
+  /** Only the clients that have last renewed this lease, at each member. */
+  lease: bigint;
+}
+
+export const ListClientsRequest: MessageCodec<ListClientsRequest> = {
+  typeName: 'etcdts.ListClientsRequest',
+  fields: [
+    { protoName: 'sort', name: 'sort', number: 1, kind: 'string', presence: 'implicit' },
+    { protoName: 'group', name: 'group', number: 2, kind: 'string', presence: 'implicit' },
+    { protoName: 'limit', name: 'limit', number: 3, kind: 'uint32', presence: 'implicit' },
+    { protoName: 'id', name: 'id', number: 4, kind: 'string', presence: 'implicit' },
+    { protoName: 'lease', name: 'lease', number: 5, kind: 'int64', presence: 'implicit' },
+  ],
+  create: (given = {}) => ({ sort: given.sort ?? '', group: given.group ?? '', limit: given.limit ?? 0, id: given.id ?? '', lease: given.lease ?? 0n }),
+  decode: (bytes) => ListClientsRequest.decodeFrom(new Reader(bytes)),
+  decodeFrom(reader) {
+    const message = newListClientsRequest();
+    mergeListClientsRequest(message, reader);
+    return message;
+  },
+  encode(message) {
+    sharedWriter.reset();
+    writeListClientsRequest(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  write: writeListClientsRequest,
+};
+
+export function newListClientsRequest(): ListClientsRequest {
+  return { sort: '', group: '', limit: 0, id: '', lease: 0n };
+}
+
+const ListClientsRequest_NUMBERS: readonly number[] = [1, 2, 3, 4, 5];
+
+export function mergeListClientsRequest(m: ListClientsRequest, r: Reader): void {
+  while (!r.done) {
+    const tag = r.tag();
+    switch (tag) {
+      case 10: {
+        m.sort = r.string();
+        break;
+      }
+      case 18: {
+        m.group = r.string();
+        break;
+      }
+      case 24: {
+        m.limit = r.uint32();
+        break;
+      }
+      case 34: {
+        m.id = r.string();
+        break;
+      }
+      case 40: {
+        m.lease = r.int64();
+        break;
+      }
+      default:
+        r.skipUnknown(tag, ListClientsRequest_NUMBERS);
+    }
+  }
+}
+
+export function writeListClientsRequest(m: ListClientsRequest, w: Writer): void {
+  if (m.lease !== 0n) {
+    w.int64(m.lease);
+    w.tag(40);
+  }
+  if (m.id !== '') {
+    w.string(m.id);
+    w.tag(34);
+  }
+  if (m.limit !== 0) {
+    w.uint32(m.limit);
+    w.tag(24);
+  }
+  if (m.group !== '') {
+    w.string(m.group);
+    w.tag(18);
+  }
+  if (m.sort !== '') {
+    w.string(m.sort);
+    w.tag(10);
+  }
+}
+
+/**
+ * An open connection, a group of connections, or the closed connections of one client.
+ * A text is empty if the connections of a group differ in it.
+ * etcdts.ClientRow.
+ */
+export interface ClientRow {
+  /** Only for one open connection. */
+  id: string;
+  member: string;
+  address: string;
+  user: string;
+  certificate: string;
+  agent: string;
+  protocol: string;
+  /** The method that it has recently called most. */
+  method: string;
+  ageMs: number;
+  openConnections: number;
+  /** In the last minute, as are the next three. */
+  closedConnections: number;
+  callsPerMinute: number;
+  errorsPerMinute: number;
+  /** Of messages, in both directions. */
+  bytesPerMinute: number;
+  watchers: number;
+  /** Of the watcher that lags most, in revisions. */
+  lag: number;
+  /** The first few; those that lag come first. */
+  firstWatchers: ClientWatcher[];
+  leases: number;
+  firstLeases: bigint[];
+  /** The time since its last renewal, if it has leases. */
+  renewedMs: number;
+}
+
+export const ClientRow: MessageCodec<ClientRow> = {
+  typeName: 'etcdts.ClientRow',
+  fields: [
+    { protoName: 'id', name: 'id', number: 1, kind: 'string', presence: 'implicit' },
+    { protoName: 'member', name: 'member', number: 2, kind: 'string', presence: 'implicit' },
+    { protoName: 'address', name: 'address', number: 3, kind: 'string', presence: 'implicit' },
+    { protoName: 'user', name: 'user', number: 4, kind: 'string', presence: 'implicit' },
+    { protoName: 'certificate', name: 'certificate', number: 5, kind: 'string', presence: 'implicit' },
+    { protoName: 'agent', name: 'agent', number: 6, kind: 'string', presence: 'implicit' },
+    { protoName: 'protocol', name: 'protocol', number: 7, kind: 'string', presence: 'implicit' },
+    { protoName: 'method', name: 'method', number: 8, kind: 'string', presence: 'implicit' },
+    { protoName: 'age_ms', name: 'ageMs', number: 9, kind: 'int64', presence: 'implicit', counter: true },
+    { protoName: 'open_connections', name: 'openConnections', number: 10, kind: 'uint32', presence: 'implicit' },
+    { protoName: 'closed_connections', name: 'closedConnections', number: 11, kind: 'uint32', presence: 'implicit' },
+    { protoName: 'calls_per_minute', name: 'callsPerMinute', number: 12, kind: 'int64', presence: 'implicit', counter: true },
+    { protoName: 'errors_per_minute', name: 'errorsPerMinute', number: 13, kind: 'int64', presence: 'implicit', counter: true },
+    { protoName: 'bytes_per_minute', name: 'bytesPerMinute', number: 14, kind: 'int64', presence: 'implicit', counter: true },
+    { protoName: 'watchers', name: 'watchers', number: 15, kind: 'uint32', presence: 'implicit' },
+    { protoName: 'lag', name: 'lag', number: 16, kind: 'int64', presence: 'implicit', counter: true },
+    { protoName: 'first_watchers', name: 'firstWatchers', number: 17, kind: 'message', presence: 'repeated', message: () => ClientWatcher },
+    { protoName: 'leases', name: 'leases', number: 18, kind: 'uint32', presence: 'implicit' },
+    { protoName: 'first_leases', name: 'firstLeases', number: 19, kind: 'int64', presence: 'repeated' },
+    { protoName: 'renewed_ms', name: 'renewedMs', number: 20, kind: 'int64', presence: 'implicit', counter: true },
+  ],
+  create: (given = {}) => ({ id: given.id ?? '', member: given.member ?? '', address: given.address ?? '', user: given.user ?? '', certificate: given.certificate ?? '', agent: given.agent ?? '', protocol: given.protocol ?? '', method: given.method ?? '', ageMs: given.ageMs ?? 0, openConnections: given.openConnections ?? 0, closedConnections: given.closedConnections ?? 0, callsPerMinute: given.callsPerMinute ?? 0, errorsPerMinute: given.errorsPerMinute ?? 0, bytesPerMinute: given.bytesPerMinute ?? 0, watchers: given.watchers ?? 0, lag: given.lag ?? 0, firstWatchers: given.firstWatchers ?? [], leases: given.leases ?? 0, firstLeases: given.firstLeases ?? [], renewedMs: given.renewedMs ?? 0 }),
+  decode: (bytes) => ClientRow.decodeFrom(new Reader(bytes)),
+  decodeFrom(reader) {
+    const message = newClientRow();
+    mergeClientRow(message, reader);
+    return message;
+  },
+  encode(message) {
+    sharedWriter.reset();
+    writeClientRow(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  write: writeClientRow,
+};
+
+export function newClientRow(): ClientRow {
+  return { id: '', member: '', address: '', user: '', certificate: '', agent: '', protocol: '', method: '', ageMs: 0, openConnections: 0, closedConnections: 0, callsPerMinute: 0, errorsPerMinute: 0, bytesPerMinute: 0, watchers: 0, lag: 0, firstWatchers: [], leases: 0, firstLeases: [], renewedMs: 0 };
+}
+
+const ClientRow_NUMBERS: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20];
+
+export function mergeClientRow(m: ClientRow, r: Reader): void {
+  while (!r.done) {
+    const tag = r.tag();
+    switch (tag) {
+      case 10: {
+        m.id = r.string();
+        break;
+      }
+      case 18: {
+        m.member = r.string();
+        break;
+      }
+      case 26: {
+        m.address = r.string();
+        break;
+      }
+      case 34: {
+        m.user = r.string();
+        break;
+      }
+      case 42: {
+        m.certificate = r.string();
+        break;
+      }
+      case 50: {
+        m.agent = r.string();
+        break;
+      }
+      case 58: {
+        m.protocol = r.string();
+        break;
+      }
+      case 66: {
+        m.method = r.string();
+        break;
+      }
+      case 72: {
+        m.ageMs = r.int64Counter();
+        break;
+      }
+      case 80: {
+        m.openConnections = r.uint32();
+        break;
+      }
+      case 88: {
+        m.closedConnections = r.uint32();
+        break;
+      }
+      case 96: {
+        m.callsPerMinute = r.int64Counter();
+        break;
+      }
+      case 104: {
+        m.errorsPerMinute = r.int64Counter();
+        break;
+      }
+      case 112: {
+        m.bytesPerMinute = r.int64Counter();
+        break;
+      }
+      case 120: {
+        m.watchers = r.uint32();
+        break;
+      }
+      case 128: {
+        m.lag = r.int64Counter();
+        break;
+      }
+      case 138: {
+        const item = newClientWatcher();
+        const outer = r.enter();
+        mergeClientWatcher(item, r);
+        r.leave(outer);
+        m.firstWatchers.push(item);
+        break;
+      }
+      case 144: {
+        m.leases = r.uint32();
+        break;
+      }
+      case 152: {
+        m.firstLeases.push(r.int64());
+        break;
+      }
+      case 154: {
+        const outer = r.enter();
+        while (!r.done) m.firstLeases.push(r.int64());
+        r.leave(outer);
+        break;
+      }
+      case 160: {
+        m.renewedMs = r.int64Counter();
+        break;
+      }
+      default:
+        r.skipUnknown(tag, ClientRow_NUMBERS);
+    }
+  }
+}
+
+export function writeClientRow(m: ClientRow, w: Writer): void {
+  if (m.renewedMs !== 0) {
+    w.int64Counter(m.renewedMs);
+    w.tag(160);
+  }
+  if (m.firstLeases.length !== 0) {
+    const mark = w.length;
+    for (let i = m.firstLeases.length - 1; i >= 0; i--) {
+      w.int64(m.firstLeases[i] as bigint);
+    }
+    w.delimit(mark);
+    w.tag(154);
+  }
+  if (m.leases !== 0) {
+    w.uint32(m.leases);
+    w.tag(144);
+  }
+  for (let i = m.firstWatchers.length - 1; i >= 0; i--) {
+    const mark = w.length;
+    writeClientWatcher(m.firstWatchers[i] as ClientWatcher, w);
+    w.delimit(mark);
+    w.tag(138);
+  }
+  if (m.lag !== 0) {
+    w.int64Counter(m.lag);
+    w.tag(128);
+  }
+  if (m.watchers !== 0) {
+    w.uint32(m.watchers);
+    w.tag(120);
+  }
+  if (m.bytesPerMinute !== 0) {
+    w.int64Counter(m.bytesPerMinute);
+    w.tag(112);
+  }
+  if (m.errorsPerMinute !== 0) {
+    w.int64Counter(m.errorsPerMinute);
+    w.tag(104);
+  }
+  if (m.callsPerMinute !== 0) {
+    w.int64Counter(m.callsPerMinute);
+    w.tag(96);
+  }
+  if (m.closedConnections !== 0) {
+    w.uint32(m.closedConnections);
+    w.tag(88);
+  }
+  if (m.openConnections !== 0) {
+    w.uint32(m.openConnections);
+    w.tag(80);
+  }
+  if (m.ageMs !== 0) {
+    w.int64Counter(m.ageMs);
+    w.tag(72);
+  }
+  if (m.method !== '') {
+    w.string(m.method);
+    w.tag(66);
+  }
+  if (m.protocol !== '') {
+    w.string(m.protocol);
+    w.tag(58);
+  }
+  if (m.agent !== '') {
+    w.string(m.agent);
+    w.tag(50);
+  }
+  if (m.certificate !== '') {
+    w.string(m.certificate);
+    w.tag(42);
+  }
+  if (m.user !== '') {
+    w.string(m.user);
+    w.tag(34);
+  }
+  if (m.address !== '') {
+    w.string(m.address);
+    w.tag(26);
+  }
+  if (m.member !== '') {
+    w.string(m.member);
+    w.tag(18);
+  }
+  if (m.id !== '') {
+    w.string(m.id);
+    w.tag(10);
+  }
+}
+
+/** etcdts.ClientWatcher. */
+export interface ClientWatcher {
+  /** Both are cut off after 128 bytes. */
+  key: Uint8Array;
+  rangeEnd: Uint8Array;
+  /** The revisions that have not been sent to it yet. */
+  lag: number;
+}
+
+export const ClientWatcher: MessageCodec<ClientWatcher> = {
+  typeName: 'etcdts.ClientWatcher',
+  fields: [
+    { protoName: 'key', name: 'key', number: 1, kind: 'bytes', presence: 'implicit' },
+    { protoName: 'range_end', name: 'rangeEnd', number: 2, kind: 'bytes', presence: 'implicit' },
+    { protoName: 'lag', name: 'lag', number: 3, kind: 'int64', presence: 'implicit', counter: true },
+  ],
+  create: (given = {}) => ({ key: given.key ?? EMPTY_BYTES, rangeEnd: given.rangeEnd ?? EMPTY_BYTES, lag: given.lag ?? 0 }),
+  decode: (bytes) => ClientWatcher.decodeFrom(new Reader(bytes)),
+  decodeFrom(reader) {
+    const message = newClientWatcher();
+    mergeClientWatcher(message, reader);
+    return message;
+  },
+  encode(message) {
+    sharedWriter.reset();
+    writeClientWatcher(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  write: writeClientWatcher,
+};
+
+export function newClientWatcher(): ClientWatcher {
+  return { key: EMPTY_BYTES, rangeEnd: EMPTY_BYTES, lag: 0 };
+}
+
+const ClientWatcher_NUMBERS: readonly number[] = [1, 2, 3];
+
+export function mergeClientWatcher(m: ClientWatcher, r: Reader): void {
+  while (!r.done) {
+    const tag = r.tag();
+    switch (tag) {
+      case 10: {
+        m.key = r.bytes();
+        break;
+      }
+      case 18: {
+        m.rangeEnd = r.bytes();
+        break;
+      }
+      case 24: {
+        m.lag = r.int64Counter();
+        break;
+      }
+      default:
+        r.skipUnknown(tag, ClientWatcher_NUMBERS);
+    }
+  }
+}
+
+export function writeClientWatcher(m: ClientWatcher, w: Writer): void {
+  if (m.lag !== 0) {
+    w.int64Counter(m.lag);
+    w.tag(24);
+  }
+  if (m.rangeEnd.length !== 0) {
+    w.bytes(m.rangeEnd);
+    w.tag(18);
+  }
+  if (m.key.length !== 0) {
+    w.bytes(m.key);
+    w.tag(10);
+  }
+}
+
+/** etcdts.UnaskedMember. */
+export interface UnaskedMember {
+  name: string;
+  reason: string;
+}
+
+export const UnaskedMember: MessageCodec<UnaskedMember> = {
+  typeName: 'etcdts.UnaskedMember',
+  fields: [
+    { protoName: 'name', name: 'name', number: 1, kind: 'string', presence: 'implicit' },
+    { protoName: 'reason', name: 'reason', number: 2, kind: 'string', presence: 'implicit' },
+  ],
+  create: (given = {}) => ({ name: given.name ?? '', reason: given.reason ?? '' }),
+  decode: (bytes) => UnaskedMember.decodeFrom(new Reader(bytes)),
+  decodeFrom(reader) {
+    const message = newUnaskedMember();
+    mergeUnaskedMember(message, reader);
+    return message;
+  },
+  encode(message) {
+    sharedWriter.reset();
+    writeUnaskedMember(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  write: writeUnaskedMember,
+};
+
+export function newUnaskedMember(): UnaskedMember {
+  return { name: '', reason: '' };
+}
+
+const UnaskedMember_NUMBERS: readonly number[] = [1, 2];
+
+export function mergeUnaskedMember(m: UnaskedMember, r: Reader): void {
+  while (!r.done) {
+    const tag = r.tag();
+    switch (tag) {
+      case 10: {
+        m.name = r.string();
+        break;
+      }
+      case 18: {
+        m.reason = r.string();
+        break;
+      }
+      default:
+        r.skipUnknown(tag, UnaskedMember_NUMBERS);
+    }
+  }
+}
+
+export function writeUnaskedMember(m: UnaskedMember, w: Writer): void {
+  if (m.reason !== '') {
+    w.string(m.reason);
+    w.tag(18);
+  }
+  if (m.name !== '') {
+    w.string(m.name);
+    w.tag(10);
+  }
+}
+
+/** etcdts.ListClientsResponse. */
+export interface ListClientsResponse {
+  rows: ClientRow[];
+  /** Whether the limit has left rows out. */
+  more: boolean;
+  notAsked: UnaskedMember[];
+}
+
+export const ListClientsResponse: MessageCodec<ListClientsResponse> = {
+  typeName: 'etcdts.ListClientsResponse',
+  fields: [
+    { protoName: 'rows', name: 'rows', number: 1, kind: 'message', presence: 'repeated', message: () => ClientRow },
+    { protoName: 'more', name: 'more', number: 2, kind: 'bool', presence: 'implicit' },
+    { protoName: 'not_asked', name: 'notAsked', number: 3, kind: 'message', presence: 'repeated', message: () => UnaskedMember },
+  ],
+  create: (given = {}) => ({ rows: given.rows ?? [], more: given.more ?? false, notAsked: given.notAsked ?? [] }),
+  decode: (bytes) => ListClientsResponse.decodeFrom(new Reader(bytes)),
+  decodeFrom(reader) {
+    const message = newListClientsResponse();
+    mergeListClientsResponse(message, reader);
+    return message;
+  },
+  encode(message) {
+    sharedWriter.reset();
+    writeListClientsResponse(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  write: writeListClientsResponse,
+};
+
+export function newListClientsResponse(): ListClientsResponse {
+  return { rows: [], more: false, notAsked: [] };
+}
+
+const ListClientsResponse_NUMBERS: readonly number[] = [1, 2, 3];
+
+export function mergeListClientsResponse(m: ListClientsResponse, r: Reader): void {
+  while (!r.done) {
+    const tag = r.tag();
+    switch (tag) {
+      case 10: {
+        const item = newClientRow();
+        const outer = r.enter();
+        mergeClientRow(item, r);
+        r.leave(outer);
+        m.rows.push(item);
+        break;
+      }
+      case 16: {
+        m.more = r.bool();
+        break;
+      }
+      case 26: {
+        const item = newUnaskedMember();
+        const outer = r.enter();
+        mergeUnaskedMember(item, r);
+        r.leave(outer);
+        m.notAsked.push(item);
+        break;
+      }
+      default:
+        r.skipUnknown(tag, ListClientsResponse_NUMBERS);
+    }
+  }
+}
+
+export function writeListClientsResponse(m: ListClientsResponse, w: Writer): void {
+  for (let i = m.notAsked.length - 1; i >= 0; i--) {
+    const mark = w.length;
+    writeUnaskedMember(m.notAsked[i] as UnaskedMember, w);
+    w.delimit(mark);
+    w.tag(26);
+  }
+  if (m.more) {
+    w.bool(m.more);
+    w.tag(16);
+  }
+  for (let i = m.rows.length - 1; i >= 0; i--) {
+    const mark = w.length;
+    writeClientRow(m.rows[i] as ClientRow, w);
+    w.delimit(mark);
+    w.tag(10);
+  }
+}
+
+/** etcdts.CloseClientRequest. */
+export interface CloseClientRequest {
+  id: string;
+}
+
+export const CloseClientRequest: MessageCodec<CloseClientRequest> = {
+  typeName: 'etcdts.CloseClientRequest',
+  fields: [
+    { protoName: 'id', name: 'id', number: 1, kind: 'string', presence: 'implicit' },
+  ],
+  create: (given = {}) => ({ id: given.id ?? '' }),
+  decode: (bytes) => CloseClientRequest.decodeFrom(new Reader(bytes)),
+  decodeFrom(reader) {
+    const message = newCloseClientRequest();
+    mergeCloseClientRequest(message, reader);
+    return message;
+  },
+  encode(message) {
+    sharedWriter.reset();
+    writeCloseClientRequest(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  write: writeCloseClientRequest,
+};
+
+export function newCloseClientRequest(): CloseClientRequest {
+  return { id: '' };
+}
+
+const CloseClientRequest_NUMBERS: readonly number[] = [1];
+
+export function mergeCloseClientRequest(m: CloseClientRequest, r: Reader): void {
+  while (!r.done) {
+    const tag = r.tag();
+    switch (tag) {
+      case 10: {
+        m.id = r.string();
+        break;
+      }
+      default:
+        r.skipUnknown(tag, CloseClientRequest_NUMBERS);
+    }
+  }
+}
+
+export function writeCloseClientRequest(m: CloseClientRequest, w: Writer): void {
+  if (m.id !== '') {
+    w.string(m.id);
+    w.tag(10);
+  }
+}
+
+/** etcdts.CloseClientResponse. */
+export interface CloseClientResponse {
+}
+
+export const CloseClientResponse: MessageCodec<CloseClientResponse> = {
+  typeName: 'etcdts.CloseClientResponse',
+  fields: [
+  ],
+  create: () => ({}),
+  decode: (bytes) => CloseClientResponse.decodeFrom(new Reader(bytes)),
+  decodeFrom(reader) {
+    const message = newCloseClientResponse();
+    mergeCloseClientResponse(message, reader);
+    return message;
+  },
+  encode(message) {
+    sharedWriter.reset();
+    writeCloseClientResponse(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  write: writeCloseClientResponse,
+};
+
+export function newCloseClientResponse(): CloseClientResponse {
+  return { };
+}
+
+const CloseClientResponse_NUMBERS: readonly number[] = [];
+
+export function mergeCloseClientResponse(_m: CloseClientResponse, r: Reader): void {
+  while (!r.done) {
+    const tag = r.tag();
+    switch (tag) {
+      default:
+        r.skipUnknown(tag, CloseClientResponse_NUMBERS);
+    }
+  }
+}
+
+export function writeCloseClientResponse(_m: CloseClientResponse, _w: Writer): void {
+}
+
+/** etcdts.KeyChange. */
+export interface KeyChange {
+  revision: number;
+  /** For a deletion: the lease that the key had. */
+  lease: bigint;
+}
+
+export const KeyChange: MessageCodec<KeyChange> = {
+  typeName: 'etcdts.KeyChange',
+  fields: [
+    { protoName: 'revision', name: 'revision', number: 1, kind: 'int64', presence: 'implicit', counter: true },
+    { protoName: 'lease', name: 'lease', number: 2, kind: 'int64', presence: 'implicit' },
+  ],
+  create: (given = {}) => ({ revision: given.revision ?? 0, lease: given.lease ?? 0n }),
+  decode: (bytes) => KeyChange.decodeFrom(new Reader(bytes)),
+  decodeFrom(reader) {
+    const message = newKeyChange();
+    mergeKeyChange(message, reader);
+    return message;
+  },
+  encode(message) {
+    sharedWriter.reset();
+    writeKeyChange(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  write: writeKeyChange,
+};
+
+export function newKeyChange(): KeyChange {
+  return { revision: 0, lease: 0n };
+}
+
+const KeyChange_NUMBERS: readonly number[] = [1, 2];
+
+export function mergeKeyChange(m: KeyChange, r: Reader): void {
+  while (!r.done) {
+    const tag = r.tag();
+    switch (tag) {
+      case 8: {
+        m.revision = r.int64Counter();
+        break;
+      }
+      case 16: {
+        m.lease = r.int64();
+        break;
+      }
+      default:
+        r.skipUnknown(tag, KeyChange_NUMBERS);
+    }
+  }
+}
+
+export function writeKeyChange(m: KeyChange, w: Writer): void {
+  if (m.lease !== 0n) {
+    w.int64(m.lease);
+    w.tag(16);
+  }
+  if (m.revision !== 0) {
+    w.int64Counter(m.revision);
+    w.tag(8);
+  }
+}
+
+/** etcdts.FindAuthorsRequest. */
+export interface FindAuthorsRequest {
+  /** At most 1,000. */
+  changes: KeyChange[];
+}
+
+export const FindAuthorsRequest: MessageCodec<FindAuthorsRequest> = {
+  typeName: 'etcdts.FindAuthorsRequest',
+  fields: [
+    { protoName: 'changes', name: 'changes', number: 1, kind: 'message', presence: 'repeated', message: () => KeyChange },
+  ],
+  create: (given = {}) => ({ changes: given.changes ?? [] }),
+  decode: (bytes) => FindAuthorsRequest.decodeFrom(new Reader(bytes)),
+  decodeFrom(reader) {
+    const message = newFindAuthorsRequest();
+    mergeFindAuthorsRequest(message, reader);
+    return message;
+  },
+  encode(message) {
+    sharedWriter.reset();
+    writeFindAuthorsRequest(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  write: writeFindAuthorsRequest,
+};
+
+export function newFindAuthorsRequest(): FindAuthorsRequest {
+  return { changes: [] };
+}
+
+const FindAuthorsRequest_NUMBERS: readonly number[] = [1];
+
+export function mergeFindAuthorsRequest(m: FindAuthorsRequest, r: Reader): void {
+  while (!r.done) {
+    const tag = r.tag();
+    switch (tag) {
+      case 10: {
+        const item = newKeyChange();
+        const outer = r.enter();
+        mergeKeyChange(item, r);
+        r.leave(outer);
+        m.changes.push(item);
+        break;
+      }
+      default:
+        r.skipUnknown(tag, FindAuthorsRequest_NUMBERS);
+    }
+  }
+}
+
+export function writeFindAuthorsRequest(m: FindAuthorsRequest, w: Writer): void {
+  for (let i = m.changes.length - 1; i >= 0; i--) {
+    const mark = w.length;
+    writeKeyChange(m.changes[i] as KeyChange, w);
+    w.delimit(mark);
+    w.tag(10);
+  }
+}
+
+/** etcdts.AuditedChange. */
+export interface AuditedChange {
+  revision: number;
+  timeMs: number;
+  user: string;
+  address: string;
+  member: string;
+  call: string;
+}
+
+export const AuditedChange: MessageCodec<AuditedChange> = {
+  typeName: 'etcdts.AuditedChange',
+  fields: [
+    { protoName: 'revision', name: 'revision', number: 1, kind: 'int64', presence: 'implicit', counter: true },
+    { protoName: 'time_ms', name: 'timeMs', number: 2, kind: 'int64', presence: 'implicit', counter: true },
+    { protoName: 'user', name: 'user', number: 3, kind: 'string', presence: 'implicit' },
+    { protoName: 'address', name: 'address', number: 4, kind: 'string', presence: 'implicit' },
+    { protoName: 'member', name: 'member', number: 5, kind: 'string', presence: 'implicit' },
+    { protoName: 'call', name: 'call', number: 6, kind: 'string', presence: 'implicit' },
+  ],
+  create: (given = {}) => ({ revision: given.revision ?? 0, timeMs: given.timeMs ?? 0, user: given.user ?? '', address: given.address ?? '', member: given.member ?? '', call: given.call ?? '' }),
+  decode: (bytes) => AuditedChange.decodeFrom(new Reader(bytes)),
+  decodeFrom(reader) {
+    const message = newAuditedChange();
+    mergeAuditedChange(message, reader);
+    return message;
+  },
+  encode(message) {
+    sharedWriter.reset();
+    writeAuditedChange(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  write: writeAuditedChange,
+};
+
+export function newAuditedChange(): AuditedChange {
+  return { revision: 0, timeMs: 0, user: '', address: '', member: '', call: '' };
+}
+
+const AuditedChange_NUMBERS: readonly number[] = [1, 2, 3, 4, 5, 6];
+
+export function mergeAuditedChange(m: AuditedChange, r: Reader): void {
+  while (!r.done) {
+    const tag = r.tag();
+    switch (tag) {
+      case 8: {
+        m.revision = r.int64Counter();
+        break;
+      }
+      case 16: {
+        m.timeMs = r.int64Counter();
+        break;
+      }
+      case 26: {
+        m.user = r.string();
+        break;
+      }
+      case 34: {
+        m.address = r.string();
+        break;
+      }
+      case 42: {
+        m.member = r.string();
+        break;
+      }
+      case 50: {
+        m.call = r.string();
+        break;
+      }
+      default:
+        r.skipUnknown(tag, AuditedChange_NUMBERS);
+    }
+  }
+}
+
+export function writeAuditedChange(m: AuditedChange, w: Writer): void {
+  if (m.call !== '') {
+    w.string(m.call);
+    w.tag(50);
+  }
+  if (m.member !== '') {
+    w.string(m.member);
+    w.tag(42);
+  }
+  if (m.address !== '') {
+    w.string(m.address);
+    w.tag(34);
+  }
+  if (m.user !== '') {
+    w.string(m.user);
+    w.tag(26);
+  }
+  if (m.timeMs !== 0) {
+    w.int64Counter(m.timeMs);
+    w.tag(16);
+  }
+  if (m.revision !== 0) {
+    w.int64Counter(m.revision);
+    w.tag(8);
+  }
+}
+
+/** etcdts.FindAuthorsResponse. */
+export interface FindAuthorsResponse {
+  /** Only the changes that an audit log has. */
+  changes: AuditedChange[];
+  /** Members whose audit logs were not searched, or not to their end. */
+  notAsked: UnaskedMember[];
+}
+
+export const FindAuthorsResponse: MessageCodec<FindAuthorsResponse> = {
+  typeName: 'etcdts.FindAuthorsResponse',
+  fields: [
+    { protoName: 'changes', name: 'changes', number: 1, kind: 'message', presence: 'repeated', message: () => AuditedChange },
+    { protoName: 'not_asked', name: 'notAsked', number: 2, kind: 'message', presence: 'repeated', message: () => UnaskedMember },
+  ],
+  create: (given = {}) => ({ changes: given.changes ?? [], notAsked: given.notAsked ?? [] }),
+  decode: (bytes) => FindAuthorsResponse.decodeFrom(new Reader(bytes)),
+  decodeFrom(reader) {
+    const message = newFindAuthorsResponse();
+    mergeFindAuthorsResponse(message, reader);
+    return message;
+  },
+  encode(message) {
+    sharedWriter.reset();
+    writeFindAuthorsResponse(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  write: writeFindAuthorsResponse,
+};
+
+export function newFindAuthorsResponse(): FindAuthorsResponse {
+  return { changes: [], notAsked: [] };
+}
+
+const FindAuthorsResponse_NUMBERS: readonly number[] = [1, 2];
+
+export function mergeFindAuthorsResponse(m: FindAuthorsResponse, r: Reader): void {
+  while (!r.done) {
+    const tag = r.tag();
+    switch (tag) {
+      case 10: {
+        const item = newAuditedChange();
+        const outer = r.enter();
+        mergeAuditedChange(item, r);
+        r.leave(outer);
+        m.changes.push(item);
+        break;
+      }
+      case 18: {
+        const item = newUnaskedMember();
+        const outer = r.enter();
+        mergeUnaskedMember(item, r);
+        r.leave(outer);
+        m.notAsked.push(item);
+        break;
+      }
+      default:
+        r.skipUnknown(tag, FindAuthorsResponse_NUMBERS);
+    }
+  }
+}
+
+export function writeFindAuthorsResponse(m: FindAuthorsResponse, w: Writer): void {
+  for (let i = m.notAsked.length - 1; i >= 0; i--) {
+    const mark = w.length;
+    writeUnaskedMember(m.notAsked[i] as UnaskedMember, w);
+    w.delimit(mark);
+    w.tag(18);
+  }
+  for (let i = m.changes.length - 1; i >= 0; i--) {
+    const mark = w.length;
+    writeAuditedChange(m.changes[i] as AuditedChange, w);
+    w.delimit(mark);
+    w.tag(10);
+  }
+}
+
+/** Service etcdts.Activity. */
+export const ActivityService: {
+  readonly typeName: string;
+  readonly methods: {
+    readonly ListClients: MethodDescriptor<ListClientsRequest, ListClientsResponse>;
+    readonly CloseClient: MethodDescriptor<CloseClientRequest, CloseClientResponse>;
+    readonly FindAuthors: MethodDescriptor<FindAuthorsRequest, FindAuthorsResponse>;
+  };
+} = {
+  typeName: 'etcdts.Activity',
+  methods: {
+    ListClients: { name: 'ListClients', path: '/etcdts.Activity/ListClients', request: ListClientsRequest, response: ListClientsResponse, requestStream: false, responseStream: false },
+    CloseClient: { name: 'CloseClient', path: '/etcdts.Activity/CloseClient', request: CloseClientRequest, response: CloseClientResponse, requestStream: false, responseStream: false },
+    FindAuthors: { name: 'FindAuthors', path: '/etcdts.Activity/FindAuthors', request: FindAuthorsRequest, response: FindAuthorsResponse, requestStream: false, responseStream: false },
+  },
+};

@@ -1,0 +1,37 @@
+import assert from 'node:assert/strict';
+import { rmSync, writeFileSync } from 'node:fs';
+import { it } from 'node:test';
+import { gzipSync } from 'node:zlib';
+import { AuditSearch } from '../../../../src/features/activity/wiring/audit-search.ts';
+import { temporaryFolder } from '../../../support/processes.ts';
+
+/** Two lines for each revision. Only the second line of an odd revision is a write. */
+function linesOf(first: number): string {
+  return Array.from({ length: 40_000 }, (_, at) => {
+    const revision = first + (at >> 1);
+    const request = at === 7 ? ',"revision":70001,"changed":true,' : undefined;
+    const changed = at % 4 === 3 || undefined;
+    return `${JSON.stringify({ call: '/Put', user: `u${revision}`, request, revision, changed, code: 'OK' })}\n`;
+  }).join('');
+}
+
+it('the audit search finds the write that created a revision in every retained file, and no read', async (t) => {
+  const directory = temporaryFolder();
+  t.after(() => rmSync(directory, { recursive: true }));
+  writeFileSync(`${directory}/audit-2026-01-01T00-00-00.000.log`, linesOf(10_000));
+  writeFileSync(`${directory}/audit-2026-01-02T00-00-00.000.log.gz`, gzipSync(linesOf(30_000)));
+  writeFileSync(`${directory}/audit-2026-01-03T00-00-00.000.log`, linesOf(50_000));
+  writeFileSync(`${directory}/audit.log`, '');
+  const written = [10_001, 19_999, 29_999, 30_001, 44_445, 49_999, 50_001, 69_999];
+  const changes = [...written, 5, 30_000, 60_000, 70_001].map((revision) => ({
+    revision,
+    lease: 0n,
+  }));
+  const search = new AuditSearch(changes, new AbortController().signal);
+  await search.run(`${directory}/audit.log`);
+  assert.deepEqual(
+    search.found.map(({ user }) => user).sort(),
+    written.map((revision) => `u${revision}`),
+  );
+  await assert.rejects(new AuditSearch(changes, AbortSignal.abort()).run(`${directory}/audit.log`));
+});
