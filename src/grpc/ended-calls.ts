@@ -34,6 +34,9 @@ export interface EndedCall {
   readonly spooledBytes?: number | undefined;
   /** When a spooled response was ready, in monotonic time. From then on, its client set the pace. */
   readonly readyMs?: number | undefined;
+  /** Of a server stream: the bytes of its messages, and how long it has waited for its client to read. */
+  readonly streamedBytes?: number;
+  readonly blockedMs?: number;
   /** The error status; undefined if the call succeeded. */
   readonly failure: RpcFailure | undefined;
   /** The first value of a non-binary metadata key (lower case). */

@@ -1,6 +1,6 @@
 /** Server-streaming calls: one request, and any number of responses. */
 import { copyBytes } from '../base/bytes.ts';
-import type { MaybeChunked } from '../base/chunks.ts';
+import { lengthOf, type MaybeChunked } from '../base/chunks.ts';
 import type { StreamUser } from '../http2/index.ts';
 import type { ServerStreamCall, ServiceMethod } from './call.ts';
 import type { MessageBatch } from './message-batch.ts';
@@ -38,6 +38,44 @@ export class ServedStreamCall extends ServedCall implements ServerStreamCall {
   }
 }
 
+/** Measures its messages and its waits, for the slow request log. */
+class MeasuredStreamCall extends ServedStreamCall {
+  streamedBytes = 0;
+  #blockedSinceMs: number | undefined = undefined;
+  #blockedMs = 0;
+
+  get blockedMs(): number {
+    const sinceMs = this.#blockedSinceMs;
+    return (
+      this.#blockedMs +
+      (sinceMs === undefined ? 0 : this.scope.server.clock.monotonicMs() - sinceMs)
+    );
+  }
+
+  protected override sendMessage(message: Uint8Array): boolean {
+    return this.#measure(message.length, super.sendMessage(message));
+  }
+
+  protected override sendMessageChunks(chunks: readonly Uint8Array[]): boolean {
+    const total = this.streamedBytes + lengthOf(chunks);
+    // With gzip, this goes through `sendMessage`, which has counted the bytes.
+    const isWritable = super.sendMessageChunks(chunks);
+    return this.#measure(total - this.streamedBytes, isWritable);
+  }
+
+  override handleDrain(): void {
+    this.#blockedMs = this.blockedMs;
+    this.#blockedSinceMs = undefined;
+    super.handleDrain();
+  }
+
+  #measure(bytes: number, isWritable: boolean): boolean {
+    this.streamedBytes += bytes;
+    if (!isWritable) this.#blockedSinceMs ??= this.scope.server.clock.monotonicMs();
+    return isWritable;
+  }
+}
+
 /** Runs the handler once the request body has ended after exactly one message. */
 export class ServerStreamReceiver implements StreamUser {
   readonly #call: ServedStreamCall;
@@ -52,7 +90,7 @@ export class ServerStreamReceiver implements StreamUser {
     this.#handler = handler;
     this.#request = request;
     this.#reader = requestReader(scope.server, request.stream);
-    this.#call = new ServedStreamCall(scope, request);
+    this.#call = new MeasuredStreamCall(scope, request);
     this.#call.markStarted();
   }
 

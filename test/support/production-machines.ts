@@ -32,7 +32,7 @@ cat >etc/etcd/etcd.yaml <<'END'
 ${configuration}END
 for member in a1 b2 c3; do
   host=10.0.0.\${member:1}
-  mkdir $host && cp -r etc $host
+  mkdir -p $host/var/log/etcd && cp -r etc $host
   sed -i -e "s/^name: a/name: \${member:0:1}/" -e "/-urls:/s/10.0.0.1/$host/" $host/etc/etcd/etcd.yaml
 done
 ssh() (cd "$1" && unset \${!ETCDCTL_*} && eval "\${*:2}")

@@ -161,6 +161,11 @@ export class ClientServices implements Reloadable {
     };
   }
 
+  beginAuditFile(firstLine: string): void {
+    this.#audit?.rotate();
+    this.#audit?.write(firstLine);
+  }
+
   /** To be called when the member is published, and before it serves clients. */
   enableAuth(): Promise<void> {
     const { member, logger } = this.#parts;

@@ -60,6 +60,7 @@ export function openFeatures(joined: Joined, services: ClientServices): Features
     renewers: services.renewers,
     connections: () => threads.list(),
     closeConnection: (id) => threads.disconnect(id),
+    beginAuditFile: (line) => services.beginAuditFile(line),
     auditLog: () => services.settings.config.auditLog,
   });
 

@@ -117,5 +117,12 @@ export function clientsJson({ rows, more, notAsked }: ListClientsResponse): stri
     lease_count: row.leases,
     leases: row.firstLeases.map(leaseText),
   }));
-  return `${JSON.stringify({ clients, more, not_asked: notAsked })}\n`;
+  return jsonLine({ clients, more, not_asked: notAsked });
+}
+
+/** `JSON.stringify` leaves the C1 controls and the marks of text direction as they are. */
+export function jsonLine(value: object): string {
+  const escaped = (unit: string): string =>
+    `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`;
+  return `${JSON.stringify(value).replace(/[^ -~]/g, escaped)}\n`;
 }

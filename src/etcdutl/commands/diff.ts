@@ -1,6 +1,6 @@
 import { CommandError } from '../../cli/cobra/flag.ts';
 import { UNVERIFIED_READ } from '../../member/api/redirect/eligibility.ts';
-import { ClusterService } from '../../pb/index.ts';
+import { ClusterService, type Member } from '../../pb/index.ts';
 import type { Session } from '../../server/client/session.ts';
 import { Comparison, type Side } from '../diff/compare-sides.ts';
 import { fileSide } from '../diff/file-side.ts';
@@ -49,11 +49,13 @@ export const diffCommand: Command = {
     const metadata = { [UNVERIFIED_READ]: 'true' };
     const sessions = new MemberSessions({ ...(await clientOptions(call)), metadata });
     try {
-      const members = await membersOf(sessions, call);
-      if (path === undefined) return await compare(members, undefined, call);
+      const { members, isComplete } = await membersOf(sessions, call);
+      const codeOf = (code: number): number =>
+        code === EXIT.same && !isComplete ? EXIT.trouble : code;
+      if (path === undefined) return codeOf(await compare(members, undefined, call));
       const query = { prefix: prefixOf(call), onProgress: progressLog('reading the file', call) };
       return await withDatabase(path, call.ports, async (file) =>
-        compare(members, await fileSide(path, file, query), call),
+        codeOf(await compare(members, await fileSide(path, file, query), call)),
       );
     } finally {
       sessions.close();
@@ -65,7 +67,7 @@ export const diffCommand: Command = {
 async function membersOf(
   sessions: MemberSessions,
   { flags, logger, ports }: CommandCall,
-): Promise<MemberSide[]> {
+): Promise<{ members: MemberSide[]; isComplete: boolean }> {
   const byId = new Map<string, MemberSide>();
   const add = async (session: Session): Promise<void> => {
     const side = new MemberSide(
@@ -78,16 +80,21 @@ async function membersOf(
     if (!byId.has(id)) byId.set(id, side);
   };
   for (const session of sessions.all) await add(session);
-  if (!flags.isSet('cluster')) return [...byId.values()];
+  if (!flags.isSet('cluster')) return { members: [...byId.values()], isComplete: true };
   const { header, members } = await sessions.atVoter((voter) =>
     voter.call(ClusterService.methods.MemberList, {}),
   );
-  for (const { ID, name, clientURLs } of members) {
-    if (byId.has(`${header?.clusterId}/${ID}`)) continue;
-    if (clientURLs.length > 0) await add(sessions.open(clientURLs));
-    else logger.warn('a member has no client URL; add it to --endpoints to compare it', { name });
-  }
-  return [...byId.values()];
+  const isKnown = ({ ID }: Member): boolean => byId.has(`${header?.clusterId}/${ID}`);
+  for (const member of members)
+    if (!isKnown(member) && member.clientURLs.length > 0)
+      await add(sessions.open(member.clientURLs));
+  const missing = members.filter((member) => !isKnown(member));
+  for (const { name } of missing)
+    logger.warn(
+      'a member is not compared, since no client URL leads to it; add its endpoint to --endpoints',
+      { name },
+    );
+  return { members: [...byId.values()], isComplete: missing.length === 0 };
 }
 
 async function compare(

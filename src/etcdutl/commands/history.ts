@@ -8,7 +8,7 @@ import { historyOf } from '../restore/key-history.ts';
 import { type KeyVersion, keyVersions } from '../restore/key-versions.ts';
 import { withRateLimitRetry } from '../restore/rate-limit-retry.ts';
 import { CLIENT_FLAGS, withSession } from './client-flags.ts';
-import { alignedLines, notAskedLines } from './clients-formats.ts';
+import { alignedLines, jsonLine, notAskedLines } from './clients-formats.ts';
 import { type Command, type CommandCall, exactly } from './command.ts';
 import { unescapeBytes } from './prefix-flag.ts';
 import { unsupportedFormat } from './printer.ts';
@@ -47,7 +47,7 @@ async function run(
   if (!FORMATS.includes(format)) throw unsupportedFormat(format, FORMATS);
   if (limit < 1 || limit > LIMIT_MAX)
     throw new CommandError(`--limit must be 1 to ${LIMIT_MAX}`, ExitCode.badArguments);
-  const readHistory = historyOf(session, key);
+  const readHistory = historyOf(session, key, { isOneKey: true });
   const versions = await keyVersions(key, limit, {
     session: withRateLimitRetry(session, ports.pause),
     readHistory,
@@ -69,7 +69,7 @@ async function run(
       ...row,
       value: values[at] && Buffer.from(values[at]).toString('base64'),
     }));
-    return print(`${JSON.stringify({ versions: all, not_asked: notAsked })}\n`);
+    return print(jsonLine({ versions: all, not_asked: notAsked }));
   }
   const heads = Object.keys(rows[0] ?? {}).map((head) => head.toUpperCase());
   const [head, ...lines] = alignedLines([
@@ -101,17 +101,16 @@ function authorsOf(
   versions: readonly KeyVersion[],
   session: Session,
 ): Promise<FindAuthorsResponse> {
-  const changes = versions.map(({ revision, isDelete, row }) => ({
-    revision,
-    lease: isDelete ? (row?.lease ?? 0n) : 0n,
-  }));
-  return session.call(ActivityService.methods.FindAuthors, { changes }).catch((error: unknown) => {
-    const code = error instanceof RpcError ? error.code : undefined;
-    if (code !== 'Unimplemented' && code !== 'PermissionDenied') throw error;
-    const reason =
-      code === 'PermissionDenied'
-        ? 'only root may read the authors'
-        : 'this endpoint runs etcd, or etcd-ts before 0.12';
-    return FindAuthorsResponse.create({ notAsked: [{ name: 'all members', reason }] });
-  });
+  const revisions = versions.map(({ revision }) => revision);
+  return session
+    .call(ActivityService.methods.FindAuthors, { revisions })
+    .catch((error: unknown) => {
+      const code = error instanceof RpcError ? error.code : undefined;
+      if (code !== 'Unimplemented' && code !== 'PermissionDenied') throw error;
+      const reason =
+        code === 'PermissionDenied'
+          ? 'only root may read the authors'
+          : 'this endpoint runs etcd, or etcd-ts before 0.12';
+      return FindAuthorsResponse.create({ notAsked: [{ name: 'all members', reason }] });
+    });
 }

@@ -11,6 +11,8 @@ import type { KeyValue } from '../../pb/index.ts';
 export interface Page {
   readonly rows: readonly KeyValue[];
   readonly more: boolean;
+  /** The size of the database for each key of the requested range, if it is known. */
+  readonly bytesPerKey?: number;
 }
 
 export interface Side {
@@ -74,7 +76,9 @@ export class Comparison {
   readonly totals: Totals = { keys: 0, differing: 0, undecided: 0 };
   readonly #sides: readonly Side[];
   readonly #ports: ComparisonPorts;
-  #limit = 4;
+  #limit = 1;
+  /** Keeps pages small from the start if large values are still to come. */
+  #averageBytes: number | undefined;
 
   constructor(sides: readonly Side[], ports: ComparisonPorts) {
     this.#sides = sides;
@@ -111,6 +115,7 @@ export class Comparison {
   /** Undefined if the listing reaches the end of `span`. */
   async #endOfListing(span: KeySpan): Promise<Uint8Array | undefined> {
     const page = await this.#sides[0]?.read(span, PAGES_PER_LISTING * this.#limit, true);
+    this.#averageBytes ??= page?.bytesPerKey ?? 1;
     return page && afterLast(page);
   }
 
@@ -119,7 +124,7 @@ export class Comparison {
     const pages = await allOf(this.#sides.map((side) => side.read(span, this.#limit)));
     const [next] = pages.flatMap((page) => afterLast(page) ?? []).sort(compareBytes);
     const byKey = new Map<string, { key: Uint8Array; rows: (KeyValue | undefined)[] }>();
-    let largest = 1;
+    let largest = this.#averageBytes ?? 1;
     for (const [at, { rows }] of pages.entries()) {
       for (const row of rows) {
         const { key, value } = row;

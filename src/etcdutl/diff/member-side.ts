@@ -3,7 +3,13 @@ import { EMPTY_BYTES } from '../../base/bytes.ts';
 import type { Revision } from '../../base/ids.ts';
 import { RpcError } from '../../grpc/index.ts';
 import type { KeySpan } from '../../mvcc/index.ts';
-import { KeyValue, KVService, MaintenanceService, type StatusResponse } from '../../pb/index.ts';
+import {
+  KeyValue,
+  KVService,
+  MaintenanceService,
+  type ResponseHeader,
+  type StatusResponse,
+} from '../../pb/index.ts';
 import type { Session } from '../../server/client/session.ts';
 import { rangeOf } from '../restore/differences.ts';
 import type { Pause } from '../restore/rate-limit-retry.ts';
@@ -15,6 +21,8 @@ export class MemberSide implements Side {
   readonly name: string;
   revision: Revision = 0;
   readonly #session: Pick<Session, 'call'>;
+  #memberId: bigint | undefined;
+  #sizeBytes = 0;
 
   constructor(name: string, session: Pick<Session, 'call'>) {
     this.name = name;
@@ -26,20 +34,35 @@ export class MemberSide implements Side {
     const range = { key: start.length === 0 ? all.key : start, rangeEnd: end ?? all.rangeEnd };
     const { revision } = this;
     const request = { ...range, revision, limit, keysOnly, serializable: true };
-    const { kvs, more } = await this.#named(this.#session.call(KVService.methods.Range, request));
-    return { rows: kvs.map((bytes) => KeyValue.decode(bytes)), more };
+    const { kvs, more, count } = await this.#named(
+      this.#session.call(KVService.methods.Range, request),
+    );
+    return {
+      rows: kvs.map((bytes) => KeyValue.decode(bytes)),
+      more,
+      bytesPerKey: Math.max(1, this.#sizeBytes / Math.max(1, count)),
+    };
   }
 
-  status(): Promise<StatusResponse> {
-    return this.#named(this.#session.call(MaintenanceService.methods.Status, {}));
+  async status(): Promise<StatusResponse> {
+    const status = await this.#named(this.#session.call(MaintenanceService.methods.Status, {}));
+    this.#sizeBytes = status.dbSizeInUse;
+    return status;
   }
 
-  #named<T>(call: Promise<T>): Promise<T> {
-    return call.catch((error: unknown) => {
+  /** Names this member in errors, and rejects a response from another one. */
+  async #named<T extends { header: ResponseHeader | undefined }>(call: Promise<T>): Promise<T> {
+    const response = await call.catch((error: unknown) => {
       throw error instanceof RpcError
         ? new RpcError(error.code, `${this.name}: ${error.message}`)
         : error;
     });
+    this.#memberId ??= response.header?.memberId;
+    if (response.header?.memberId === this.#memberId) return response;
+    throw new RpcError(
+      'FailedPrecondition',
+      `${this.name} leads to several members; give their own endpoints`,
+    );
   }
 }
 

@@ -55,7 +55,11 @@ interface WatchSession {
 }
 
 /** Each call of the returned function opens its own watch stream, and cancels it when done. */
-export function historyOf(session: WatchSession, prefix: Uint8Array): ReadHistory {
+export function historyOf(
+  session: WatchSession,
+  prefix: Uint8Array,
+  { isOneKey = false } = {},
+): ReadHistory {
   return (start, end, visit) => {
     let stop: () => void;
     return new Promise<number | undefined>((resolve, reject) => {
@@ -69,7 +73,11 @@ export function historyOf(session: WatchSession, prefix: Uint8Array): ReadHistor
           ),
         onMessage: (message) => read.receive(WatchResponse.decode(message)),
       });
-      const read = new HistoryRead(call, { prefix, start, end }, { visit, resolve, reject });
+      const read = new HistoryRead(
+        call,
+        { prefix, isOneKey, start, end },
+        { visit, resolve, reject },
+      );
       const timer = setInterval(() => read.poll(), PROGRESS_MS);
       stop = () => {
         clearInterval(timer);
@@ -81,6 +89,8 @@ export function historyOf(session: WatchSession, prefix: Uint8Array): ReadHistor
 
 interface HistoryRequest {
   readonly prefix: Uint8Array;
+  /** Only the key that equals the prefix is read. */
+  readonly isOneKey: boolean;
   readonly start: number;
   readonly end: number;
 }
@@ -116,7 +126,8 @@ class HistoryRead {
     this.#probe = new ProgressProbe(call);
     // Revision 1 is that of an empty cluster, and has no event.
     this.#reached = Math.max(request.start - 1, 1);
-    this.#watch({ ...rangeOf(request.prefix), startRevision: request.start });
+    const range = request.isOneKey ? { key: request.prefix } : rangeOf(request.prefix);
+    this.#watch({ ...range, startRevision: request.start });
   }
 
   poll(): void {
@@ -158,10 +169,11 @@ class HistoryRead {
   }
 
   #onWitnessed({ events, fragment }: WatchResponse): void {
-    const { prefix } = this.#request;
+    const { prefix, isOneKey } = this.#request;
     for (const { key, revision } of events.map(keyEventOf)) {
       this.#witnessed.revision = fragment ? revision - 1 : revision;
-      if (equalBytes(key.subarray(0, prefix.length), prefix)) this.#witnessed.lastChange = revision;
+      if (equalBytes(isOneKey ? key : key.subarray(0, prefix.length), prefix))
+        this.#witnessed.lastChange = revision;
     }
   }
 

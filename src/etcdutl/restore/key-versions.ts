@@ -1,5 +1,4 @@
 /** The versions of one key that a running cluster still has, through etcd's API. */
-import { equalBytes } from '../../base/bytes.ts';
 import { KeyValue, KVService } from '../../pb/index.ts';
 import type { Session } from '../../server/client/session.ts';
 import type { ReadHistory } from './key-history.ts';
@@ -11,7 +10,7 @@ export interface KeyVersion {
   readonly row: KeyValue | undefined;
 }
 
-/** The newest `limit` versions, newest first. `readHistory` must cover `key`. Rejects with RpcError. */
+/** The newest `limit` versions, newest first. `readHistory` must be that of `key`. Rejects with RpcError. */
 export async function keyVersions(
   key: Uint8Array,
   limit: number,
@@ -30,7 +29,7 @@ export async function keyVersions(
   while (start <= end) {
     events = [];
     const compacted = await readHistory(start, end, (event) => {
-      if (!equalBytes(event.key, key) || event.revision > end) return;
+      if (event.revision > end) return;
       if (events.push({ revision: event.revision, isDelete: event.isDelete }) > limit)
         events.shift();
     });

@@ -10,6 +10,7 @@ const LIMIT_MAX = 20_000;
 export const detailsMax = ({ id }: ListClientsRequest): number => (id === '' ? 3 : 1000);
 
 const TEXTS = ['member', 'address', 'user', 'certificate', 'agent', 'protocol', 'method'] as const;
+const RATES = ['callsPerMinute', 'errorsPerMinute', 'bytesPerMinute'] as const;
 const NUMBERS: Readonly<Record<string, (row: ClientRow) => number>> = {
   age: (row) => row.ageMs,
   connections: (row) => row.openConnections + row.closedConnections,
@@ -27,6 +28,11 @@ const GROUPS: ReadonlyMap<string, (row: ClientRow) => Partial<ClientRow>> = new 
   ],
   ['host', ({ address }: ClientRow): Partial<ClientRow> => ({ address: hostOf(address) })],
 ]);
+
+/** What each member is asked for. A group that is small at every member can be the largest in total. */
+export function requestForMembers(request: ListClientsRequest): ListClientsRequest {
+  return request.group === '' ? request : { ...request, limit: LIMIT_MAX };
+}
 
 /** Throws InvalidArgument. */
 export function checkListing({ sort, group }: ListClientsRequest): void {
@@ -65,27 +71,41 @@ export function arranged(
   return { rows: all.toSorted(order).slice(0, limit), more: all.length > limit };
 }
 
-/** Sums up the rows that have the same name. A row without a name stays as it is. */
+/** Sums up the rows that have the same name. */
 export function merged(
   rows: readonly ClientRow[],
-  nameOf: (row: ClientRow) => string | undefined,
+  nameOf: (row: ClientRow) => string,
 ): ClientRow[] {
-  const groups = new Map<string | ClientRow, ClientRow>();
-  // The busiest first, whose method stands for the group.
-  for (const row of rows.toSorted((a, b) => b.callsPerMinute - a.callsPerMinute)) {
-    const name = nameOf(row) ?? row;
-    const sum = groups.get(name);
-    groups.set(name, sum === undefined ? row : sumOf(sum, row));
+  const groups = new Map<string, ClientRow[]>();
+  for (const row of rows) {
+    const name = nameOf(row);
+    if (groups.get(name)?.push(row) === undefined) groups.set(name, [row]);
   }
-  return [...groups.values()];
+  return [...groups.values()].map((group) => {
+    const sum = group.reduce(sumOf);
+    for (const name of RATES) sum[name] = Math.ceil(sum[name]);
+    return { ...sum, method: topMethod(group) };
+  });
+}
+
+/** Counts all calls of a row for its most called method. */
+function topMethod(rows: readonly ClientRow[]): string {
+  const calls = new Map<string, number>();
+  for (const { method, callsPerMinute } of rows)
+    if (method !== '') calls.set(method, (calls.get(method) ?? 0) + callsPerMinute);
+  return [...calls].sort((a, b) => b[1] - a[1])[0]?.[0] ?? '';
 }
 
 function sumOf(a: ClientRow, b: ClientRow): ClientRow {
   const isOneConnection = a.id !== '' && a.id === b.id;
   const common = (name: (typeof TEXTS)[number]): string =>
     a[name] === b[name] || isOneConnection ? a[name] || b[name] : '';
+  const periodMs = Math.max(a.periodMs, b.periodMs, 1);
+  const rate = (name: (typeof RATES)[number]): number =>
+    (a[name] * a.periodMs + b[name] * b.periodMs) / periodMs;
   return {
     id: a.id,
+    periodMs,
     member: common('member'),
     address:
       common('address') || (hostOf(a.address) === hostOf(b.address) ? hostOf(a.address) : ''),
@@ -93,13 +113,13 @@ function sumOf(a: ClientRow, b: ClientRow): ClientRow {
     certificate: common('certificate'),
     agent: common('agent'),
     protocol: common('protocol'),
-    method: a.method || b.method,
+    method: '',
     ageMs: Math.max(a.ageMs, b.ageMs),
     openConnections: isOneConnection ? 1 : a.openConnections + b.openConnections,
     closedConnections: a.closedConnections + b.closedConnections,
-    callsPerMinute: a.callsPerMinute + b.callsPerMinute,
-    errorsPerMinute: a.errorsPerMinute + b.errorsPerMinute,
-    bytesPerMinute: a.bytesPerMinute + b.bytesPerMinute,
+    callsPerMinute: rate('callsPerMinute'),
+    errorsPerMinute: rate('errorsPerMinute'),
+    bytesPerMinute: rate('bytesPerMinute'),
     watchers: a.watchers + b.watchers,
     lag: Math.max(a.lag, b.lag),
     firstWatchers: [...a.firstWatchers, ...b.firstWatchers]

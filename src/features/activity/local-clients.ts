@@ -22,7 +22,11 @@ export async function localClients(
   request: ListClientsRequest,
   ports: LocalClientsPorts,
 ): Promise<ListClientsResponse> {
-  const rows = merged(await ports.connections(), ({ id }) => id || undefined);
+  const rows = merged(
+    await ports.connections(),
+    ({ id, address, user, certificate, agent, protocol }) =>
+      id || JSON.stringify([address, user, certificate, agent, protocol]),
+  );
   const open = new Map(rows.map((row) => [row.id, row]));
   addWatchers(open, detailsMax(request), ports);
   const renewing = addLeases(rows, request, ports);
@@ -63,7 +67,9 @@ function addLeases(
   { renewers, member }: LocalClientsPorts,
 ): ClientRow[] {
   const clientOf = (address: string, user = ''): string => JSON.stringify([hostOf(address), user]);
-  const byName = new Map(rows.map((row) => [row.id || clientOf(row.address, row.user), row]));
+  // Of the closed connections of a host and user, only those that mostly renew can have done so.
+  const candidates = rows.filter(({ id, method }) => id !== '' || method === 'LeaseKeepAlive');
+  const byName = new Map(candidates.map((row) => [row.id || clientOf(row.address, row.user), row]));
   const rowOf = ({ connection = '', peer, user = '' }: Renewer): ClientRow => {
     const known = byName.get(connection) ?? byName.get(clientOf(peer, user));
     if (known !== undefined) return known;
@@ -75,8 +81,11 @@ function addLeases(
   const nowMs = member.clock.monotonicMs();
   for (const [id, renewer] of renewers.all) {
     if (request.lease !== 0n && id !== request.lease) continue;
-    const row = rowOf(renewer);
     const agoMs = Math.round(nowMs - renewer.renewedMs);
+    // The lease has outlived that renewal, so its client has moved to another member.
+    const isOutdated = agoMs > 1000 * renewer.ttlS;
+    if (isOutdated && request.lease === 0n) continue;
+    const row = rowOf(renewer);
     row.renewedMs = row.leases++ === 0 ? agoMs : Math.min(row.renewedMs, agoMs);
     if (row.firstLeases.length < detailsMax(request)) row.firstLeases.push(id);
   }

@@ -7,6 +7,7 @@ export interface Renewer {
   readonly connection: string | undefined;
   readonly peer: string;
   readonly user: string | undefined;
+  readonly ttlS: number;
   /** Monotonic. */
   renewedMs: number;
 }
@@ -24,7 +25,7 @@ export class LeaseRenewers {
   }
 
   /** Returns whether another connection, or none, had renewed the lease before. */
-  note({ connection, peer, user }: Call, id: LeaseId): boolean {
+  note({ connection, peer, user }: Call, id: LeaseId, ttlS: number): boolean {
     const renewedMs = this.#member.clock.monotonicMs();
     const known = this.#byLease.get(id);
     if (known !== undefined && known.connection === connection && known.peer === peer) {
@@ -32,7 +33,7 @@ export class LeaseRenewers {
       return false;
     }
     if (this.#byLease.size >= this.#sweptSize) this.#sweep();
-    this.#byLease.set(id, { connection, peer, user, renewedMs });
+    this.#byLease.set(id, { connection, peer, user, ttlS, renewedMs });
     return true;
   }
 

@@ -63,7 +63,7 @@ export function leaseService(
 interface Service {
   readonly member: MemberView;
   readonly callers: Callers;
-  readonly onRenewed: (call: Call, id: LeaseId) => void;
+  readonly onRenewed: (call: Call, id: LeaseId, ttlS: number) => void;
 }
 
 function grant(call: UnaryCall, request: LeaseGrantRequest, { member, callers }: Service): void {
@@ -81,6 +81,7 @@ function revoke(call: UnaryCall, request: LeaseRevokeRequest, service: Service):
   const { member } = service;
   const done = responder<'leaseRevoke'>(call, (response) => {
     response.header = completeHeader(member, response.header);
+    call.changedKeys = response.hasDeletedKeys === true;
     return LeaseRevokeResponse.encode(response);
   });
   authorizeLease(call, request.ID, service, (identity) =>
@@ -228,7 +229,7 @@ class KeepAliveStream {
         return;
       }
       keepAlive.ttlS = value ?? 0;
-      if (value !== undefined) this.#service.onRenewed(this.#call, keepAlive.ID);
+      if (value !== undefined) this.#service.onRenewed(this.#call, keepAlive.ID, value);
       this.#respondInOrder();
     });
   }

@@ -45,7 +45,6 @@ export function rangeStreamMethod(
     if (request instanceof RpcError) return call.fail(request);
     const invalid = checkRangeStreamRequest(request);
     if (invalid !== undefined) return call.fail(rpcFailure(invalid));
-    call.reads = 'range';
     const serve = (identity: Identity): void => {
       const caller = {
         readsRows: true,

@@ -78,8 +78,8 @@ export function serviceTable(options: ServiceOptions, ports: ServicePorts): Serv
     new Map([
       ...kvService(options, member, callers, redirector),
       rangeStreamMethod(options, member, callers),
-      ...leaseService(member, callers, (call, id) => {
-        if (ports.renewers?.note(call, id) === true) streams?.renewed(call, id);
+      ...leaseService(member, callers, (call, id, ttlS) => {
+        if (ports.renewers?.note(call, id, ttlS) === true) streams?.renewed(call, id);
       }),
       ...clusterService(member),
       ...maintenanceService(member, callers),

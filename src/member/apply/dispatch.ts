@@ -165,9 +165,14 @@ function* revoke(
   keys: Iterable<Uint8Array>,
   state: ReplicatedState,
 ): Steps<Outcome> {
+  const before = state.store.currentRevision;
   yield* state.store.deleteKeys(keys);
   state.lessor.revoke(request.ID);
-  return { response: LeaseRevokeResponse.create({ header: headerOf(state) }) };
+  const response = LeaseRevokeResponse.create({ header: headerOf(state) });
+  return {
+    response:
+      state.store.currentRevision === before ? response : { ...response, hasDeletedKeys: true },
+  };
 }
 
 function putOutcome(result: StoreResult | Steps<StoreResult>): Outcome | Steps<Outcome> {

@@ -126,7 +126,8 @@ export interface ResponseOf extends AuthResponseOf {
   txn: TxnResponse;
   compaction: CompactionResponse;
   leaseGrant: LeaseGrantResponse;
-  leaseRevoke: LeaseRevokeResponse;
+  /** `hasDeletedKeys` is for the audit log: the revision in the header is then this request's. */
+  leaseRevoke: LeaseRevokeResponse & { readonly hasDeletedKeys?: true };
   leaseCheckpoint: LeaseCheckpointResponse;
   alarm: AlarmResponse;
   clusterVersionSet: undefined;

@@ -137,6 +137,8 @@ export interface ClientRow {
   firstLeases: bigint[];
   /** The time since its last renewal, if it has leases. */
   renewedMs: number;
+  /** The time that the rates cover: less than a minute for a young connection. */
+  periodMs: number;
 }
 
 export const ClientRow: MessageCodec<ClientRow> = {
@@ -162,8 +164,9 @@ export const ClientRow: MessageCodec<ClientRow> = {
     { protoName: 'leases', name: 'leases', number: 18, kind: 'uint32', presence: 'implicit' },
     { protoName: 'first_leases', name: 'firstLeases', number: 19, kind: 'int64', presence: 'repeated' },
     { protoName: 'renewed_ms', name: 'renewedMs', number: 20, kind: 'int64', presence: 'implicit', counter: true },
+    { protoName: 'period_ms', name: 'periodMs', number: 21, kind: 'int64', presence: 'implicit', counter: true },
   ],
-  create: (given = {}) => ({ id: given.id ?? '', member: given.member ?? '', address: given.address ?? '', user: given.user ?? '', certificate: given.certificate ?? '', agent: given.agent ?? '', protocol: given.protocol ?? '', method: given.method ?? '', ageMs: given.ageMs ?? 0, openConnections: given.openConnections ?? 0, closedConnections: given.closedConnections ?? 0, callsPerMinute: given.callsPerMinute ?? 0, errorsPerMinute: given.errorsPerMinute ?? 0, bytesPerMinute: given.bytesPerMinute ?? 0, watchers: given.watchers ?? 0, lag: given.lag ?? 0, firstWatchers: given.firstWatchers ?? [], leases: given.leases ?? 0, firstLeases: given.firstLeases ?? [], renewedMs: given.renewedMs ?? 0 }),
+  create: (given = {}) => ({ id: given.id ?? '', member: given.member ?? '', address: given.address ?? '', user: given.user ?? '', certificate: given.certificate ?? '', agent: given.agent ?? '', protocol: given.protocol ?? '', method: given.method ?? '', ageMs: given.ageMs ?? 0, openConnections: given.openConnections ?? 0, closedConnections: given.closedConnections ?? 0, callsPerMinute: given.callsPerMinute ?? 0, errorsPerMinute: given.errorsPerMinute ?? 0, bytesPerMinute: given.bytesPerMinute ?? 0, watchers: given.watchers ?? 0, lag: given.lag ?? 0, firstWatchers: given.firstWatchers ?? [], leases: given.leases ?? 0, firstLeases: given.firstLeases ?? [], renewedMs: given.renewedMs ?? 0, periodMs: given.periodMs ?? 0 }),
   decode: (bytes) => ClientRow.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newClientRow();
@@ -179,10 +182,10 @@ export const ClientRow: MessageCodec<ClientRow> = {
 };
 
 export function newClientRow(): ClientRow {
-  return { id: '', member: '', address: '', user: '', certificate: '', agent: '', protocol: '', method: '', ageMs: 0, openConnections: 0, closedConnections: 0, callsPerMinute: 0, errorsPerMinute: 0, bytesPerMinute: 0, watchers: 0, lag: 0, firstWatchers: [], leases: 0, firstLeases: [], renewedMs: 0 };
+  return { id: '', member: '', address: '', user: '', certificate: '', agent: '', protocol: '', method: '', ageMs: 0, openConnections: 0, closedConnections: 0, callsPerMinute: 0, errorsPerMinute: 0, bytesPerMinute: 0, watchers: 0, lag: 0, firstWatchers: [], leases: 0, firstLeases: [], renewedMs: 0, periodMs: 0 };
 }
 
-const ClientRow_NUMBERS: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20];
+const ClientRow_NUMBERS: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21];
 
 export function mergeClientRow(m: ClientRow, r: Reader): void {
   while (!r.done) {
@@ -278,6 +281,10 @@ export function mergeClientRow(m: ClientRow, r: Reader): void {
         m.renewedMs = r.int64Counter();
         break;
       }
+      case 168: {
+        m.periodMs = r.int64Counter();
+        break;
+      }
       default:
         r.skipUnknown(tag, ClientRow_NUMBERS);
     }
@@ -285,6 +292,10 @@ export function mergeClientRow(m: ClientRow, r: Reader): void {
 }
 
 export function writeClientRow(m: ClientRow, w: Writer): void {
+  if (m.periodMs !== 0) {
+    w.int64Counter(m.periodMs);
+    w.tag(168);
+  }
   if (m.renewedMs !== 0) {
     w.int64Counter(m.renewedMs);
     w.tag(160);
@@ -688,81 +699,18 @@ export function mergeCloseClientResponse(_m: CloseClientResponse, r: Reader): vo
 export function writeCloseClientResponse(_m: CloseClientResponse, _w: Writer): void {
 }
 
-/** etcdts.KeyChange. */
-export interface KeyChange {
-  revision: number;
-  /** For a deletion: the lease that the key had. */
-  lease: bigint;
-}
-
-export const KeyChange: MessageCodec<KeyChange> = {
-  typeName: 'etcdts.KeyChange',
-  fields: [
-    { protoName: 'revision', name: 'revision', number: 1, kind: 'int64', presence: 'implicit', counter: true },
-    { protoName: 'lease', name: 'lease', number: 2, kind: 'int64', presence: 'implicit' },
-  ],
-  create: (given = {}) => ({ revision: given.revision ?? 0, lease: given.lease ?? 0n }),
-  decode: (bytes) => KeyChange.decodeFrom(new Reader(bytes)),
-  decodeFrom(reader) {
-    const message = newKeyChange();
-    mergeKeyChange(message, reader);
-    return message;
-  },
-  encode(message) {
-    sharedWriter.reset();
-    writeKeyChange(message, sharedWriter);
-    return sharedWriter.finish();
-  },
-  write: writeKeyChange,
-};
-
-export function newKeyChange(): KeyChange {
-  return { revision: 0, lease: 0n };
-}
-
-const KeyChange_NUMBERS: readonly number[] = [1, 2];
-
-export function mergeKeyChange(m: KeyChange, r: Reader): void {
-  while (!r.done) {
-    const tag = r.tag();
-    switch (tag) {
-      case 8: {
-        m.revision = r.int64Counter();
-        break;
-      }
-      case 16: {
-        m.lease = r.int64();
-        break;
-      }
-      default:
-        r.skipUnknown(tag, KeyChange_NUMBERS);
-    }
-  }
-}
-
-export function writeKeyChange(m: KeyChange, w: Writer): void {
-  if (m.lease !== 0n) {
-    w.int64(m.lease);
-    w.tag(16);
-  }
-  if (m.revision !== 0) {
-    w.int64Counter(m.revision);
-    w.tag(8);
-  }
-}
-
 /** etcdts.FindAuthorsRequest. */
 export interface FindAuthorsRequest {
   /** At most 1,000. */
-  changes: KeyChange[];
+  revisions: number[];
 }
 
 export const FindAuthorsRequest: MessageCodec<FindAuthorsRequest> = {
   typeName: 'etcdts.FindAuthorsRequest',
   fields: [
-    { protoName: 'changes', name: 'changes', number: 1, kind: 'message', presence: 'repeated', message: () => KeyChange },
+    { protoName: 'revisions', name: 'revisions', number: 1, kind: 'int64', presence: 'repeated', counter: true },
   ],
-  create: (given = {}) => ({ changes: given.changes ?? [] }),
+  create: (given = {}) => ({ revisions: given.revisions ?? [] }),
   decode: (bytes) => FindAuthorsRequest.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newFindAuthorsRequest();
@@ -778,7 +726,7 @@ export const FindAuthorsRequest: MessageCodec<FindAuthorsRequest> = {
 };
 
 export function newFindAuthorsRequest(): FindAuthorsRequest {
-  return { changes: [] };
+  return { revisions: [] };
 }
 
 const FindAuthorsRequest_NUMBERS: readonly number[] = [1];
@@ -787,12 +735,14 @@ export function mergeFindAuthorsRequest(m: FindAuthorsRequest, r: Reader): void 
   while (!r.done) {
     const tag = r.tag();
     switch (tag) {
+      case 8: {
+        m.revisions.push(r.int64Counter());
+        break;
+      }
       case 10: {
-        const item = newKeyChange();
         const outer = r.enter();
-        mergeKeyChange(item, r);
+        while (!r.done) m.revisions.push(r.int64Counter());
         r.leave(outer);
-        m.changes.push(item);
         break;
       }
       default:
@@ -802,9 +752,11 @@ export function mergeFindAuthorsRequest(m: FindAuthorsRequest, r: Reader): void 
 }
 
 export function writeFindAuthorsRequest(m: FindAuthorsRequest, w: Writer): void {
-  for (let i = m.changes.length - 1; i >= 0; i--) {
+  if (m.revisions.length !== 0) {
     const mark = w.length;
-    writeKeyChange(m.changes[i] as KeyChange, w);
+    for (let i = m.revisions.length - 1; i >= 0; i--) {
+      w.int64Counter(m.revisions[i] as number);
+    }
     w.delimit(mark);
     w.tag(10);
   }

@@ -29,7 +29,7 @@ export class ConnectionMeter implements CallMeter {
   readonly id: string;
   readonly address: string;
   readonly certificate: string;
-  readonly sinceMs: number;
+  sinceMs: number;
   user = '';
   agent = '';
   protocol = '';
@@ -83,7 +83,11 @@ export class ConnectionMeter implements CallMeter {
     this.started(bounded(`${method} ${path.split('/', 3).join('/')}`), {
       metadata: () => undefined,
     });
-    this.moved(Number(headers['content-length']) || 0, undefined);
+    const push = request.push.bind(request);
+    request.push = (chunk: Buffer | null, encoding) => {
+      this.moved(chunk?.length ?? 0, undefined);
+      return push(chunk, encoding);
+    };
     for (const name of ['write', 'end'] as const) {
       const send = response[name].bind(response) as (...words: unknown[]) => never;
       response[name] = (chunk?: unknown, ...rest: unknown[]) => {
@@ -109,6 +113,7 @@ export class ConnectionMeter implements CallMeter {
   /** Adds the samples of a connection that has closed. */
   absorb(other: ConnectionMeter): void {
     this.#sample().closed++;
+    this.sinceMs = Math.min(this.sinceMs, other.sinceMs);
     while (this.#earlier.length < other.#earlier.length) this.#earlier.push(newSample());
     const own = [this.#current, ...this.#earlier];
     for (const [at, { calls, errors, bytes }] of [other.#current, ...other.#earlier].entries()) {
@@ -141,6 +146,7 @@ export class ConnectionMeter implements CallMeter {
       ageMs,
       user: this.user.slice(0, TEXT_LENGTH_MAX),
       method: top?.[0].replace(/^\/.*\//, '') ?? '',
+      periodMs: Math.round(periodMs),
       openConnections: Number(id !== ''),
       closedConnections: closed,
       callsPerMinute: perMinute(calls),

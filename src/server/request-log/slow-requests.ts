@@ -58,8 +58,12 @@ export function slowRequests(options: SlowRequestOptions, ports: SlowRequestPort
   const report = (call: EndedCall, tookMs: number, endMs: number): void => {
     const kind = call.reads;
     const isSlowRead = kind !== undefined && tookMs > warningApplyDurationMs;
+    const isSlowStream = call.path === RangeStream.path && tookMs > warningApplyDurationMs;
     // The console's own polls are slow whenever a member is down, and would fill the list.
-    if (call.via !== 'console' && (isSlowRead || tookMs > warningUnaryRequestDurationMs))
+    if (
+      call.via !== 'console' &&
+      (isSlowRead || isSlowStream || tookMs > warningUnaryRequestDurationMs)
+    )
       recent.offer(endMs, tookMs, () => slowCallOf(call, tookMs, clock.wallMs()));
     if (isSlowRead) {
       reads.slow++;
@@ -74,7 +78,7 @@ export function slowRequests(options: SlowRequestOptions, ports: SlowRequestPort
   };
   return (calls, endMs) => {
     for (const call of calls) {
-      const tookMs = (call.readyMs ?? endMs) - call.startMs;
+      const tookMs = (call.readyMs ?? endMs) - call.startMs - (call.blockedMs ?? 0);
       const isTimed = call.kind === 'unary' || call.path === RangeStream.path;
       if (tookMs > thresholdMs && isTimed) report(call, tookMs, endMs);
     }
@@ -135,8 +139,8 @@ function sizeText(call: EndedCall): string {
 }
 
 /** The response size. Its chunks are not concatenated: for 32 MiB that would take 170 ms. */
-function sizeOf({ response = [], spooledBytes }: EndedCall): number {
-  return spooledBytes ?? lengthOf(response);
+function sizeOf({ response = [], spooledBytes, streamedBytes }: EndedCall): number {
+  return streamedBytes ?? spooledBytes ?? lengthOf(response);
 }
 
 /**

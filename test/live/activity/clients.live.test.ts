@@ -83,6 +83,8 @@ describe('who is doing this', { skip: liveSkipReason('etcd', 'etcdctl'), concurr
       '-c',
       `${script}; for i in 1 2 3; do curl -s -A probe ${a.endpoint}/v2/keys/x; done`,
     ]);
+    const claim = ['-m1', '-H', 'Content-Length: 9000000000000000', `${b.endpoint}/version`];
+    await run('curl', claim);
     await until('the watcher and the lease', async () =>
       /watches[^]*renews|renews[^]*watches/.test((await clients()).stdout),
     );
@@ -143,6 +145,8 @@ describe('who is doing this', { skip: liveSkipReason('etcd', 'etcdctl'), concurr
     await ctl(b, '--user=bob:pw', 'get', '/app/k');
     await assert.rejects(ctl(b, '--user=bob:pw', 'get', '/secret'));
     await ctl(a, '--user=ann:pw', 'lease', 'revoke', lease);
+    const [, empty = ''] = (await ctl(a, ROOT, 'lease', 'grant', '600')).split(' ');
+    await ctl(a, ROOT, 'lease', 'revoke', empty);
     for (const member of [a, b]) await member.stop().then(() => member.restart());
     const { stdout } = await etcdutlTs(
       'history',
@@ -165,6 +169,12 @@ describe('who is doing this', { skip: liveSkipReason('etcd', 'etcdctl'), concurr
     assert.match(stdout, new RegExp(`^REVISION.*\\n${expected.join('\\n')}\\n$`));
     const own = await etcdutlTs('history', '/app/k', `--endpoints=${b.endpoint}`, '--user=bob:pw');
     assert.match(own.stdout, /^5 +put +5 +\w+( +-){5}$[^]*only root/m);
+    assert.deepEqual(
+      auditOf('a')
+        .match(/LeaseRevoke.*/g)
+        ?.map((line) => line.includes('"changed":true')),
+      [true, false],
+    );
     const calls = auditOf('b')
       .trim()
       .split('\n')

@@ -57,8 +57,10 @@ describe('etcdutl-ts diff', { skip: liveSkipReason('etcd', 'etcdctl'), concurren
 
     await learner.stop();
     await alterOurs(learner.dataDir, { from: 'right', to: 'wrong' });
-    learner.spawn();
+    learner.spawn('--advertise-client-urls=none');
     await untilLogged(learner, 'ready to serve client requests');
+    const partial = await etcdutlTs('diff', '--cluster', `--endpoints=${leader.endpoint}`);
+    assert.deepEqual([partial.code, /not compared.*trial/.test(partial.stderr)], [2, true]);
     for (const words of ['user add root:pw', 'user grant-role root root', 'auth enable'])
       await ctl(leader, ...words.split(' '));
     const flags = [

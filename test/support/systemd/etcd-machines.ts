@@ -121,7 +121,9 @@ export class EtcdMachines {
       .replace(/(?<=^initial-cluster: ).*/m, initial.join())
       .replace('state: existing', 'state: new')
       // The machines share no directory.
-      .replace(/^backup-url:.*/m, '');
+      .replace(/^backup-url:.*/m, '')
+      // etcd has no audit log, and neither has the configuration that is migrated.
+      .replaceAll(/^(?:audit-log|log-rotation).*/gm, '');
     const pki = ['ca.crt', 'member.crt', 'member.key'].map(
       (file) => [`etc/etcd/pki/${file}`, { copy: join(this.#folder, file) }] as const,
     );

@@ -148,14 +148,12 @@ spec:
             {{- if not (regexMatch "(?i)auto.reclaim.space" $overrides) }}
             - --auto-reclaim-space
             {{- end }}
-            {{- if not (regexMatch "(?i)audit.log.path" $overrides) }}
+            {{- if not (regexMatch "(?i)audit.log.path|log.rotation.config" $overrides) }}
             - --audit-log-path=/var/lib/etcd/audit.log
             {{- if not (regexMatch "(?i)audit.log.scope" $overrides) }}
             - --audit-log-scope=changes
             {{- end }}
-            {{- if not (regexMatch "(?i)log.rotation" $overrides) }}
             - '--log-rotation-config-json={"maxsize":20,"maxbackups":10}'
-            {{- end }}
             {{- end }}
             - --absent-member-time=5m
             {{- if $hasTls }}

@@ -1,5 +1,6 @@
 /** Serves the Activity service, and this member's part of it to the other members. */
 import { randomBytes } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { EMPTY_BYTES } from '../../../base/bytes.ts';
 import { messageOf } from '../../../base/error-text.ts';
 import { SerialQueue } from '../../../base/serial-queue.ts';
@@ -18,9 +19,9 @@ import {
 } from '../../../pb/index.ts';
 import type { Feature, FeatureHost } from '../../feature.ts';
 import { AskMembers } from '../ask-members.ts';
-import { arranged, checkListing } from '../client-rows.ts';
+import { arranged, checkListing, requestForMembers } from '../client-rows.ts';
 import { type LocalClientsPorts, localClients } from '../local-clients.ts';
-import { AuditSearch } from './audit-search.ts';
+import { AuditSearch, rewoundLine } from './audit-search.ts';
 
 const LIST_MS = 2000;
 const SEARCH_MS = 10_000;
@@ -33,6 +34,7 @@ export interface ActivityDependencies
   readonly closeConnection: (id: string) => void;
   /** As last reloaded. */
   readonly auditLog: () => Config['auditLog'];
+  readonly beginAuditFile: (firstLine: string) => void;
 }
 
 export function openActivity(host: FeatureHost, dependencies: ActivityDependencies): Feature {
@@ -51,6 +53,7 @@ export function openActivity(host: FeatureHost, dependencies: ActivityDependenci
     });
   return {
     peerRequests: activity.members.peerRequests,
+    start: () => (dependencies.auditLog() === undefined ? undefined : activity.markRewind()),
     methods: [
       method(ListClients, (request) => activity.list(request)),
       method(CloseClient, (request) => activity.close(request)),
@@ -98,7 +101,7 @@ class Activity {
     checkListing(request);
     const { responses, notAsked } = await this.members.askAll(
       'clients',
-      ListClientsRequest.encode(request),
+      ListClientsRequest.encode(requestForMembers(request)),
     );
     const lists = responses.map((body) => ListClientsResponse.decode(body));
     const { rows, more } = arranged(
@@ -120,10 +123,10 @@ class Activity {
   }
 
   async findAuthors(request: FindAuthorsRequest): Promise<FindAuthorsResponse> {
-    if (request.changes.length > CHANGES_MAX)
+    if (request.revisions.length > CHANGES_MAX)
       throw new RpcError(
         'InvalidArgument',
-        `at most ${CHANGES_MAX} changes can be looked up at once`,
+        `at most ${CHANGES_MAX} revisions can be looked up at once`,
       );
     const { responses, notAsked } = await this.members.askAll(
       'authors',
@@ -134,6 +137,20 @@ class Activity {
       changes: found.flatMap(({ changes }) => changes),
       notAsked: [...notAsked, ...found.flatMap((one) => one.notAsked)],
     };
+  }
+
+  /** To be called when the member has caught up, and before it serves clients. Never rejects. */
+  async markRewind(): Promise<void> {
+    const { auditLog, member, beginAuditFile, logger } = this.#ports;
+    // A disk that hangs must not hold up the start.
+    const late = sleep(LIST_MS, undefined, { ref: false });
+    const line = await Promise.race([
+      rewoundLine(auditLog()?.path ?? '', member.store.currentRevision),
+      late,
+    ]).catch(
+      (error: unknown) => void logger.warn('failed to read the end of the audit log', { error }),
+    );
+    if (line !== undefined) beginAuditFile(line);
   }
 
   /** Resolves to one byte if this member had the connection. */
@@ -149,11 +166,11 @@ class Activity {
     return Uint8Array.of(1);
   }
 
-  async #searchHere({ changes }: FindAuthorsRequest): Promise<Uint8Array> {
+  async #searchHere({ revisions }: FindAuthorsRequest): Promise<Uint8Array> {
     const { auditLog, name } = this.#ports;
     const path = auditLog()?.path;
     const signal = AbortSignal.timeout(SEARCH_MS);
-    const search = new AuditSearch(changes, signal);
+    const search = new AuditSearch(revisions, signal);
     const reason =
       path === undefined
         ? 'it has no audit log'

@@ -1,24 +1,26 @@
 /**
  * Finds the calls that created some revisions in a member's audit log and its rotated files. Revisions
  * rise through the files, so each is looked for in one file by bisection. A compressed file is read once.
+ * Where they do not rise, as after a restore, a new file begins with a line `rewound`.
  */
 import { createReadStream } from 'node:fs';
-import { type FileHandle, open } from 'node:fs/promises';
+import { type FileHandle, open, stat } from 'node:fs/promises';
 import { pipeline, type Readable } from 'node:stream';
 import { createGunzip } from 'node:zlib';
 import type { Revision } from '../../../base/ids.ts';
-import { AuditedChange, type KeyChange } from '../../../pb/index.ts';
+import { RpcError } from '../../../grpc/index.ts';
+import { AuditedChange } from '../../../pb/index.ts';
 import { isCompressedLog, retainedLogs } from '../../../server/platform/logging/rotating-file.ts';
-import { leaseText } from '../../../server/request-log/audit-log.ts';
 
 const PROBE_BYTES = 16 * 1024;
 /** Read around the offset that bisection finds, since threads log slightly out of order. */
 const WINDOW_BYTES = 512 * 1024;
 /** By how many revisions lines can be out of order. */
 const OVERLAP = 2000;
-/** A client's text cannot contain this, since its quotes are escaped. */
+/** A client's text cannot contain these, since its quotes are escaped. */
 const REVISION = /,"revision":([1-9]\d*),/;
-const CHANGE = /,"revision":(\d+),(?:"changed":true|"lease":"([0-9a-f]+)")/g;
+const CHANGE = /,"revision":(\d+),"changed":true/g;
+const REWOUND = /^\{"ts":"[^"]*","event":"rewound","revision":(\d+),/;
 
 interface Line {
   readonly ts: string;
@@ -30,42 +32,36 @@ interface Line {
 
 export class AuditSearch {
   readonly found: AuditedChange[] = [];
-  readonly #wanted: Map<Revision, KeyChange>;
+  readonly #wanted: Set<Revision>;
   readonly #signal: AbortSignal;
+  /** Older files have no valid line above this revision. */
+  #highest: Revision = Infinity;
 
-  constructor(changes: readonly KeyChange[], signal: AbortSignal) {
-    this.#wanted = new Map(changes.map((change) => [change.revision, change]));
+  constructor(revisions: readonly Revision[], signal: AbortSignal) {
+    this.#wanted = new Set(revisions);
     this.#signal = signal;
   }
 
   /** Rejects if a file cannot be read, or when the signal aborts; `found` is then incomplete. */
   async run(path: string): Promise<void> {
-    // The first revision of the next newer file that has any.
-    let end = Infinity;
-    for (const file of await retainedLogs(path)) {
+    for (const file of await searchableLogs(path)) {
       if (this.#wanted.size === 0) return;
-      const first = await this.#searchFile(file, end).catch(ifRotated);
-      end = first ?? end;
-      // A revision may be in the file before the one that begins with it.
-      for (const revision of this.#wanted.keys())
-        if (revision > end + OVERLAP) this.#wanted.delete(revision);
+      await this.#searchFile(file).catch(ifRotated);
+      for (const revision of this.#wanted)
+        if (revision > this.#highest) this.#wanted.delete(revision);
     }
   }
 
-  /** Resolves to the file's first revision. */
-  async #searchFile(path: string, end: Revision): Promise<Revision | undefined> {
+  async #searchFile(path: string): Promise<void> {
     let first: Revision | undefined;
     const here = (): Revision[] =>
-      [...this.#wanted.keys()].filter(
-        (revision) => revision >= (first ?? 0) - OVERLAP && revision <= end + OVERLAP,
-      );
+      [...this.#wanted].filter((revision) => revision >= (first ?? 0) - OVERLAP);
     for await (const text of this.#wholeLines(path)) {
-      first ??= revisionIn(text);
-      if (first === undefined) continue;
+      first ??= this.#begin(text);
       this.#scan(text);
-      if (!isCompressedLog(path) || here().length === 0) break;
+      if (first !== undefined && (!isCompressedLog(path) || here().length === 0)) break;
     }
-    if (first === undefined || isCompressedLog(path)) return first;
+    if (first === undefined || isCompressedLog(path)) return;
     const file = await open(path);
     try {
       for (const revision of here())
@@ -73,6 +69,14 @@ export class AuditSearch {
     } finally {
       await file.close();
     }
+  }
+
+  /** Returns the first revision in `text`, which is the first of its file. */
+  #begin(text: string): Revision | undefined {
+    const found = REVISION.exec(text);
+    if (found === null) return undefined;
+    const first = Number(found[1]);
+    this.#highest = Math.min(this.#highest, REWOUND.test(text) ? first : first + OVERLAP);
     return first;
   }
 
@@ -90,46 +94,75 @@ export class AuditSearch {
   }
 
   async #bisect(file: FileHandle, revision: Revision): Promise<void> {
-    this.#signal.throwIfAborted();
     let [low, high] = [0, (await file.stat()).size];
+    // The offset of a line with this revision or a higher one, which `high` may be far below.
+    let reached = high;
     while (high - low > PROBE_BYTES) {
       const middle = Math.floor((low + high) / 2);
-      const text = await textAt(file, middle, PROBE_BYTES);
-      // Failed calls have no revision, and can fill a probe.
-      const found = revisionIn(text) ?? revisionIn(await textAt(file, middle, WINDOW_BYTES));
-      if (found !== undefined && found < revision) low = middle;
-      else high = middle;
+      const next = await this.#nextRevision(file, middle, high);
+      if (next !== undefined && next.revision < revision) low = next.offset;
+      else [high, reached] = [middle, next?.offset ?? reached];
     }
-    this.#scan(await textAt(file, Math.max(0, low - WINDOW_BYTES / 4), WINDOW_BYTES));
+    for (const offset of [low, reached])
+      if (this.#wanted.has(revision))
+        this.#scan(
+          (await bytesAt(file, Math.max(0, offset - WINDOW_BYTES / 4), WINDOW_BYTES)).toString(),
+        );
   }
 
-  /** The line of a revocation has no `changed`, so it is recognized by the lease that the key had. */
+  /** Denials and renewals have no revision, and can fill any part of a file. */
+  async #nextRevision(file: FileHandle, from: number, end: number) {
+    for (let at = from, length = PROBE_BYTES; at < end; at += length, length = WINDOW_BYTES) {
+      this.#signal.throwIfAborted();
+      const found = REVISION.exec((await bytesAt(file, at, length + 64)).toString('latin1'));
+      if (found !== null) return { revision: Number(found[1]), offset: at + found.index };
+    }
+    return undefined;
+  }
+
   #scan(text: string): void {
-    for (const { 1: revision, 2: lease, index } of text.matchAll(CHANGE)) {
-      const change = this.#wanted.get(Number(revision));
-      if (change === undefined || (lease !== undefined && lease !== leaseText(change.lease)))
-        continue;
+    for (const { 1: digits, index } of text.matchAll(CHANGE)) {
+      const revision = Number(digits);
+      if (!this.#wanted.has(revision)) continue;
       const line = parsed(text.slice(text.lastIndexOf('\n', index) + 1, text.indexOf('\n', index)));
-      if (line === undefined || (lease !== undefined && !line.call.endsWith('/LeaseRevoke')))
-        continue;
-      this.#wanted.delete(change.revision);
+      if (line === undefined) continue;
+      this.#wanted.delete(revision);
       const { ts, user = line['common-name'] ?? '', remote: address, call } = line;
       this.found.push(
-        AuditedChange.create({
-          revision: change.revision,
-          timeMs: Date.parse(ts) || 0,
-          user,
-          address,
-          call,
-        }),
+        AuditedChange.create({ revision, timeMs: Date.parse(ts) || 0, user, address, call }),
       );
     }
   }
 }
 
-function revisionIn(text: string): Revision | undefined {
-  const found = REVISION.exec(text);
-  return found === null ? undefined : Number(found[1]);
+/**
+ * The line with which a new file must begin if the log ends with a revision above `current`. Its earlier
+ * lines above that revision then belong to data that no longer exists.
+ */
+export async function rewoundLine(path: string, current: Revision): Promise<string | undefined> {
+  const file = (await stat(path)).isFile() ? await open(path) : undefined;
+  if (file === undefined) return undefined;
+  try {
+    const tail = await bytesAt(
+      file,
+      Math.max(0, (await file.stat()).size - WINDOW_BYTES),
+      WINDOW_BYTES,
+    );
+    const last = [...tail.toString('latin1').matchAll(new RegExp(REVISION, 'g'))].at(-1);
+    const previous = Number(last?.[1] ?? 0);
+    const fields = { ts: new Date().toISOString(), event: 'rewound', revision: current, previous };
+    return previous > current ? `${JSON.stringify(fields)}\n` : undefined;
+  } finally {
+    await file.close();
+  }
+}
+
+/** Reading a pipe would take the lines from its reader. */
+async function searchableLogs(path: string): Promise<string[]> {
+  const isOther = await stat(path).then((found) => !found.isFile(), ifRotated);
+  if (isOther === true)
+    throw new RpcError('FailedPrecondition', 'its audit log is not a regular file');
+  return retainedLogs(path);
 }
 
 /** Undefined for a line that a full disk or the window has cut off. */
@@ -147,7 +180,7 @@ function ifRotated(error: unknown): undefined {
   return undefined;
 }
 
-async function textAt(file: FileHandle, position: number, length: number): Promise<string> {
+async function bytesAt(file: FileHandle, position: number, length: number): Promise<Buffer> {
   const { buffer, bytesRead } = await file.read(Buffer.alloc(length), 0, length, position);
-  return buffer.toString('utf8', 0, bytesRead);
+  return buffer.subarray(0, bytesRead);
 }

@@ -28,7 +28,7 @@ import { HashPlan, type HashPlanOptions, isQuickToScan, SCAN } from './hash-plan
 export const ROUND_INTERVAL_MS = 15_000;
 
 const REMEDY =
-  'keep both data directories, since either side may be wrong (etcd#18667). Find the keys that differ with "etcdutl-ts diff --cluster", and replace the members with the wrong data; see docs/corruption.md';
+  'keep both data directories, since either side may be wrong (etcd#18667). Find the keys that differ with "etcdutl-ts diff --cluster" (add a learner to its --endpoints), and replace the members with the wrong data; see docs/corruption.md';
 
 export interface EtcdComparisonPorts extends Pick<PeerHealthPorts, 'readAtPeer'> {
   readonly member: Pick<

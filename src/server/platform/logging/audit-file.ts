@@ -58,6 +58,11 @@ export class AuditFile {
     if (!this.#isWriting) this.#writeNext();
   }
 
+  /** The next write goes to a new file. */
+  rotate(): void {
+    this.#file.markFull();
+  }
+
   /** Resolves when everything has been written, or lost. Nothing may be written afterwards. */
   async close(): Promise<void> {
     if (this.#isWriting) {

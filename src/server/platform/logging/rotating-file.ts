@@ -76,6 +76,10 @@ export class RotatingFile {
     return this.#descriptor;
   }
 
+  markFull(): void {
+    this.#bytes = Infinity;
+  }
+
   /** Resolves when old files are removed and compressed, as far as that is possible. */
   get cleanupDone(): Promise<void> {
     return this.#cleanup;

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { rmSync, writeFileSync } from 'node:fs';
 import { it } from 'node:test';
 import { gzipSync } from 'node:zlib';
-import { AuditSearch } from '../../../../src/features/activity/wiring/audit-search.ts';
+import { AuditSearch, rewoundLine } from '../../../../src/features/activity/wiring/audit-search.ts';
 import { temporaryFolder } from '../../../support/processes.ts';
 
 /** Two lines for each revision. Only the second line of an odd revision is a write. */
@@ -23,10 +23,7 @@ it('the audit search finds the write that created a revision in every retained f
   writeFileSync(`${directory}/audit-2026-01-03T00-00-00.000.log`, linesOf(50_000));
   writeFileSync(`${directory}/audit.log`, '');
   const written = [10_001, 19_999, 29_999, 30_001, 44_445, 49_999, 50_001, 69_999];
-  const changes = [...written, 5, 30_000, 60_000, 70_001].map((revision) => ({
-    revision,
-    lease: 0n,
-  }));
+  const changes = [...written, 5, 30_000, 60_000, 70_001];
   const search = new AuditSearch(changes, new AbortController().signal);
   await search.run(`${directory}/audit.log`);
   assert.deepEqual(
@@ -34,4 +31,25 @@ it('the audit search finds the write that created a revision in every retained f
     written.map((revision) => `u${revision}`),
   );
   await assert.rejects(new AuditSearch(changes, AbortSignal.abort()).run(`${directory}/audit.log`));
+});
+
+async function usersOf(path: string, revisions: number[]): Promise<string[]> {
+  const search = new AuditSearch(revisions, new AbortController().signal);
+  await search.run(path);
+  return search.found.map(({ user }) => user).sort();
+}
+
+it('long runs of denials hide no write, and a rewind hides the writes that it has undone', async (t) => {
+  const directory = temporaryFolder();
+  t.after(() => rmSync(directory, { recursive: true }));
+  const write = (revision: number, user = `u${revision}`) =>
+    `${JSON.stringify({ call: '/Put', user, revision, changed: true, code: 'OK' })}\n`;
+  const denials = '{"call":"/Range","code":"PermissionDenied"}\n'.repeat(30_000);
+  const [path, old] = [`${directory}/audit.log`, `${directory}/audit-2026-01-01T00-00-00.000.log`];
+  writeFileSync(old, [2, 3, 4, 5, 6].map((revision) => write(revision)).join(denials));
+  assert.deepEqual(await usersOf(path, [2, 3, 4, 5, 6]), ['u2', 'u3', 'u4', 'u5', 'u6']);
+  assert.equal(await rewoundLine(old, 6), undefined);
+  writeFileSync(path, `${await rewoundLine(old, 3)}${write(5, 'new')}`);
+  assert.deepEqual(await usersOf(path, [2, 3, 4, 5, 6]), ['new', 'u2', 'u3']);
+  await assert.rejects(usersOf('/dev/null', [2]), /not a regular file/);
 });

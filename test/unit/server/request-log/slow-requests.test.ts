@@ -123,6 +123,20 @@ describe('slow requests', () => {
     assert.equal(logged(Array(1000).fill(CALLS['grant']), 301).recent.length, 10);
   });
 
+  it('a streamed range -> listed with its bytes, unless it has only waited for its client', () => {
+    const stream = {
+      ...CALLS['range'],
+      path: KVService.methods.RangeStream.path,
+      kind: 'server-stream' as const,
+    };
+    const listed = (blockedMs: number) =>
+      logged(
+        [{ ...stream, reads: undefined, response: undefined, streamedBytes: 5000, blockedMs }],
+        400,
+      ).recent.map(({ tookMs, responseBytes }) => [tookMs, responseBytes]);
+    assert.deepEqual([listed(250), listed(350)], [[[150, 5000]], []]);
+  });
+
   it('over --warning-apply-duration -> logs only reads, since apply logs slow writes', () => {
     const { logger, slowReads } = logged(Object.values(CALLS), 101);
     const common = { took: '101ms', 'expected-duration': '100ms' };

@@ -10,14 +10,11 @@ import type { Version } from './version-actions.tsx';
 type Found = Answered<'FindAuthors'> | undefined;
 
 export function useAuditedChanges(versions: readonly Version[]): Found {
-  const changes = versions.map(({ revision, isDelete }, at) => ({
-    revision,
-    lease: isDelete ? (versions[at + 1]?.lease ?? 0n) : 0n,
-  }));
-  const isWanted = session().isRoot && changes.length > 0;
+  const revisions = versions.map(({ revision }) => revision);
+  const isWanted = session().isRoot && revisions.length > 0;
   const load = async (stop: AbortSignal) =>
-    isWanted ? call('FindAuthors', { changes }, stop) : undefined;
-  return useLoad(load, [isWanted, changes[0]?.revision, changes.length]).result?.data;
+    isWanted ? call('FindAuthors', { revisions }, stop) : undefined;
+  return useLoad(load, [isWanted, revisions[0], revisions.length]).result?.data;
 }
 
 /** Fills in the authors that this member does not remember, as after a restart. */
