@@ -13,7 +13,7 @@ import type { MemberView } from '../member-view.ts';
 /** As many as etcd stores. */
 const HASHES_MAX = 10;
 
-type VotersHashMember = Pick<MemberView, 'store' | 'cluster' | 'raft' | 'conditions'>;
+type VotersHashMember = Pick<MemberView, 'store' | 'cluster'>;
 
 export class VotersHash {
   readonly #member: VotersHashMember;
@@ -26,36 +26,26 @@ export class VotersHash {
     this.#remote = remote;
   }
 
-  /** Undefined unless `revision` is that of a compaction, and a majority has stored one hash for it. */
+  /** Undefined unless `revision` is that of a compaction, and the voters have stored one hash for it, or a majority has. */
   at(revision: Revision): Promise<PeerHash | undefined> | undefined {
     const { compactRevision, compactionHashes } = this.#member.store;
-    const own = compactionHashes.find((hash) => hash.revision === revision);
-    if (revision <= 0 || (own === undefined && revision !== compactRevision)) return undefined;
-    const found = this.#known.get(revision) ?? this.#find(revision, own?.hash);
+    const isStored = compactionHashes.some((hash) => hash.revision === revision);
+    if (revision <= 0 || (!isStored && revision !== compactRevision)) return undefined;
+    const found = this.#known.get(revision) ?? this.#find(revision);
     this.#known.set(revision, found);
     if (this.#known.size > HASHES_MAX) this.#known.delete(Math.min(...this.#known.keys()));
     return found;
   }
 
-  async #find(revision: Revision, ownHash: number | undefined): Promise<PeerHash | undefined> {
-    const { cluster, raft, conditions } = this.#member;
-    const voters = cluster.members.filter(({ isLearner }) => !isLearner);
-    const [leader, followers] = [
-      cluster.member(raft.leader),
-      voters.filter(({ id }) => id !== raft.leader),
-    ];
-    // The leader checks only hashes that it has stored, so this request costs it nothing.
-    const first = leader && (await this.#stored(leader, revision));
-    if (first !== undefined && first.hash === ownHash && conditions.comparison === undefined)
-      return first;
-    const all = [
-      first,
-      ...(await Promise.all(followers.map((one) => this.#stored(one, revision)))),
-    ];
+  /** This member's own hash is no evidence: its data may be a copy of a corrupt leader's. */
+  async #find(revision: Revision): Promise<PeerHash | undefined> {
+    const voters = this.#member.cluster.members.filter(({ isLearner }) => !isLearner);
+    const responses = await Promise.all(voters.map((voter) => this.#stored(voter, revision)));
+    const all = responses.filter((hash) => hash !== undefined);
     const votes = ({ hash, compactRevision }: PeerHash): number =>
-      all.filter((other) => other?.hash === hash && other.compactRevision === compactRevision)
+      all.filter((other) => other.hash === hash && other.compactRevision === compactRevision)
         .length;
-    return all.find((hash) => hash !== undefined && votes(hash) > voters.length / 2);
+    return all.find((hash) => votes(hash) > voters.length / 2 || votes(hash) === all.length);
   }
 
   async #stored({ peerURLs }: ClusterMember, revision: Revision): Promise<PeerHash | undefined> {

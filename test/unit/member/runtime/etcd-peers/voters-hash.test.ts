@@ -3,19 +3,13 @@ import { describe, it } from 'node:test';
 import { VotersHash } from '../../../../../src/member/runtime/etcd-peers/voters-hash.ts';
 import { clusterOf } from '../../../../support/server/hash-comparison.ts';
 
-/** Three voters with these hashes of the compaction at revision 5. The first leads. */
-function learner(
-  own: number | undefined,
-  voters: readonly (number | 'scans')[],
-  comparison?: string,
-) {
+/** Three voters with these hashes of the compaction at revision 5. */
+function learner(own: number | undefined, voters: readonly (number | 'scans')[]) {
   const asked: number[] = [];
   const compactionHashes = own === undefined ? [] : [{ revision: 5, hash: own }];
   const member = {
     store: { compactRevision: 5, compactionHashes },
     cluster: clusterOf(3),
-    raft: { leader: 1n },
-    conditions: { comparison },
   };
   const hashes = new VotersHash(member as never, {
     hashAt: async (url, { revision }) => {
@@ -33,17 +27,17 @@ function learner(
 }
 
 describe("the hash that a learner gives to etcd's compaction check", () => {
-  for (const [what, own, voters, comparison, expected, requests] of [
-    ['a follower is corrupt', 1, [1, 2, 1], undefined, 1, 1],
-    ['the leader is corrupt', 1, [2, 1, 1], undefined, 1, 3],
-    ['the learner has copied a corrupt leader', 2, [2, 1, 1], 'differs', 1, 3],
-    ['the learner is corrupt', 2, [1, 1, 1], undefined, 1, 3],
-    ['the learner has restarted', undefined, [1, 'scans', 1], undefined, 1, 3],
-    ['there is no majority', 3, [1, 2, 'scans'], undefined, undefined, 3],
+  for (const [what, own, voters, expected] of [
+    ['a voter is corrupt', 1, [1, 2, 1], 1],
+    ['the learner has copied a corrupt voter', 2, [2, 1, 1], 1],
+    ['the learner is corrupt', 2, [1, 1, 1], 1],
+    ['the learner has restarted', undefined, [1, 'scans', 1], 1],
+    ['only one voter has finished the compaction', 1, [1, 'scans', 'scans'], 1],
+    ['there is no majority', 3, [1, 2, 'scans'], undefined],
   ] as const) {
-    it(`PEERS-I2: ${what} -> ${expected ?? 'none'}, and each voter is asked at most once`, async () => {
-      const { at, asked } = learner(own, voters, comparison);
-      assert.deepEqual([await at(5), await at(5), asked.length], [expected, expected, requests]);
+    it(`PEERS-I2: ${what} -> ${expected ?? 'none'}, and each voter is asked once`, async () => {
+      const { at, asked } = learner(own, voters);
+      assert.deepEqual([await at(5), await at(5), asked.length], [expected, expected, 3]);
     });
   }
 
