@@ -57,10 +57,20 @@ async function downgrade(call: CommandCall, session: Session): Promise<void> {
 
 /** The storage version of each member; an empty string for a member that runs etcd 3.5. */
 function storageVersions(members: readonly Member[], { options }: Session): Promise<string[]> {
-  const request = async ({ name, ID, clientURLs: endpoints }: Member): Promise<string> => {
+  const request = async ({
+    name,
+    ID,
+    isLearner,
+    clientURLs: endpoints,
+  }: Member): Promise<string> => {
     const failure = (cause: string): CommandError =>
       new CommandError(`failed to get the status of member ${name || hexId(ID)}: ${cause}`);
-    if (endpoints.length === 0) throw failure('it has not started');
+    if (endpoints.length === 0)
+      throw failure(
+        isLearner && name !== ''
+          ? 'it has no client URL; remove this learner first'
+          : 'it has not started',
+      );
     const session = new Session({ ...options, endpoints });
     try {
       return (await session.call(Status, {})).storageVersion;

@@ -49,7 +49,8 @@ export function applyDifference(
   });
   return {
     cause: `alarms are active (${active.join(', ')}), so the data could diverge from that of ${other}, which applies other writes during an alarm`,
-    remedy: 'first remove their cause, and run "etcdctl alarm disarm"',
+    remedy:
+      'first remove their cause, and run "etcdctl alarm disarm". Before a takeover, etcd has to apply that on this member too: if it is stopped, start it again',
   };
 }
 

@@ -35,7 +35,7 @@ export function MemberTable({ cluster }: { cluster: ClusterFacts }) {
 }
 
 function Status({
-  member: { isConnected, isSynced, clientUrls, downMs, isDownSinceStart },
+  member: { isConnected, isSynced, isLearner, name, clientUrls, downMs, isDownSinceStart },
   hasLeader,
 }: {
   member: ShownMember;
@@ -49,7 +49,8 @@ function Status({
     unknown: t.notKnown,
     good: t.up,
     warn: t.notSynced,
-    bad: clientUrls.length === 0 ? t.notStarted : t.down,
+    // A learner may run without a client URL.
+    bad: clientUrls.length > 0 || (isLearner && name !== '') ? t.down : t.notStarted,
   };
   return (
     <>
