@@ -6,6 +6,7 @@ import { runSteps } from '../../base/steps.ts';
 import { Applier, type ApplyEvents } from '../../member/apply/applier.ts';
 import type { ConfChangeTarget } from '../../member/apply/conf-changes.ts';
 import type { OpenedStorage } from '../../member/data-dir/open-storage.ts';
+import { hashLoggedPassword } from '../../member/runtime/state/logged-password.ts';
 import { restoreStateData, type StateData } from '../../member/runtime/state/state-data.ts';
 import type { ChangeSink } from '../../mvcc/index.ts';
 import { STORE_OPTIONS_DEFAULT } from '../../mvcc/index.ts';
@@ -105,6 +106,7 @@ export class OfflineState implements ConfChangeTarget {
       raft: this,
       quota,
       events: IGNORED_EVENTS,
+      hashPassword: hashLoggedPassword,
       logger,
     });
     let count = 0;

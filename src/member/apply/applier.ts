@@ -15,6 +15,7 @@ import type { KeySpan, WriteBuffer } from '../../mvcc/index.ts';
 import { type Entry, EntryType } from '../../pb/index.ts';
 import { confChangeOf } from '../../raft/index.ts';
 import { hexId } from '../cluster/member.ts';
+import type { HashPassword } from './auth-requests.ts';
 import { applyConfChange, type ConfChangeTarget, memberChangeOf } from './conf-changes.ts';
 import { confStateJson } from './conf-state-json.ts';
 import { applyRequest } from './dispatch.ts';
@@ -63,6 +64,7 @@ export interface ApplierPorts {
   readonly raft: ConfChangeTarget;
   readonly quota: SpaceCheck;
   readonly events: ApplyEvents;
+  readonly hashPassword: HashPassword;
   readonly logger: Logger;
 }
 
@@ -109,14 +111,15 @@ export class Applier {
   }
 
   #applyNormal(request: LoggedRequest, entry: Entry, nowMs: number): Steps | undefined {
-    const { state, buffer, quota, events } = this.#ports;
+    const { state, buffer, quota, events, hashPassword } = this.#ports;
     const fitsQuota = quota.hasRoomFor(spaceCost(request));
     const { version } = state.cluster;
     const operationsBefore = buffer.operationsWritten;
     const inProgress = { request, entry, nowMs, fitsQuota, version, operationsBefore };
     const isAwaited = events.isAwaited(request);
     const hidden = isAwaited ? events.hiddenFrom(request.identity) : undefined;
-    const result = applyRequest(request, state, { index: entry.index, nowMs, isAwaited, hidden });
+    const context = { index: entry.index, nowMs, isAwaited, hidden, hashPassword };
+    const result = applyRequest(request, state, context);
     if ('next' in result) {
       const steps = this.#applyInSteps(inProgress, result);
       return steps.next().done === true ? undefined : steps;

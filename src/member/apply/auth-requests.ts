@@ -2,8 +2,8 @@
 
 import { AuthError, type AuthStore, type Identity, simpleToken } from '../../auth/index.ts';
 import type { LogIndex } from '../../base/ids.ts';
+import type { Steps } from '../../base/steps.ts';
 import { ResponseHeader } from '../../pb/index.ts';
-import { UnsupportedEntryError } from './entry-errors.ts';
 import type { ReplicatedState } from './replicated-state.ts';
 import type { AuthRequestOf, AuthResponseOf, LoggedRequest, Outcome } from './requests.ts';
 
@@ -53,11 +53,7 @@ const COMMANDS: { readonly [Kind in AuthKind]: Command<Kind> } = {
       return { token };
     },
   },
-  authUserAdd: rootCommand((auth, request) => {
-    // etcd neither hashes nor removes a password that it will ignore.
-    if (request.options?.noPassword !== true) checkHashed(request);
-    auth.addUser(request);
-  }),
+  authUserAdd: rootCommand((auth, request) => auth.addUser(request)),
   authUserGet: {
     requiresRoot: false,
     apply: ({ name }, { auth, identity }) => {
@@ -67,10 +63,7 @@ const COMMANDS: { readonly [Kind in AuthKind]: Command<Kind> } = {
   },
   authUserList: { requiresRoot: true, apply: (_, { auth }) => ({ users: auth.users() }) },
   authUserDelete: rootCommand((auth, { name }) => auth.deleteUser(name)),
-  authUserChangePassword: rootCommand((auth, request) => {
-    checkHashed(request);
-    auth.changePassword(request);
-  }),
+  authUserChangePassword: rootCommand((auth, request) => auth.changePassword(request)),
   authUserGrantRole: rootCommand((auth, request) => auth.grantRole(request)),
   authUserRevokeRole: rootCommand((auth, request) => auth.revokeRole(request)),
   authRoleAdd: rootCommand((auth, { name }) => auth.addRole(name)),
@@ -89,7 +82,48 @@ const COMMANDS: { readonly [Kind in AuthKind]: Command<Kind> } = {
 
 type AuthRequest = Extract<LoggedRequest, { kind: AuthKind }>;
 
-export function applyAuth(logged: AuthRequest, state: ReplicatedState, index: LogIndex): Outcome {
+type PasswordRequest = Extract<AuthRequest, { kind: 'authUserAdd' | 'authUserChangePassword' }>;
+
+/** Returns bcrypt's hash in base64, the same for the same arguments. */
+export type HashPassword = (password: string, entryId: string) => string;
+
+interface AuthEntry {
+  readonly index: LogIndex;
+  readonly hashPassword: HashPassword;
+}
+
+export function applyAuth(
+  logged: AuthRequest,
+  state: ReplicatedState,
+  entry: AuthEntry,
+): Outcome | Steps<Outcome> {
+  return hasPlaintextPassword(logged)
+    ? hashAndApply(logged, state, entry)
+    : outcomeOf(logged, state, entry.index);
+}
+
+/** etcd up to 3.4 wrote such entries, and a new member may replay them years later. */
+function hasPlaintextPassword(logged: AuthRequest): logged is PasswordRequest {
+  // etcd neither hashes nor removes a password that it will ignore.
+  const setsPassword =
+    logged.kind === 'authUserChangePassword' ||
+    (logged.kind === 'authUserAdd' && logged.request.options?.noPassword !== true);
+  return setsPassword && logged.request.password !== '' && logged.request.hashedPassword === '';
+}
+
+function* hashAndApply(
+  logged: PasswordRequest,
+  state: ReplicatedState,
+  { index, hashPassword }: AuthEntry,
+): Steps<Outcome> {
+  // bcrypt is slow, so each password gets a turn of its own.
+  yield;
+  const hashedPassword = hashPassword(logged.request.password, `${state.cluster.id}/${index}`);
+  const request = { ...logged.request, hashedPassword };
+  return outcomeOf({ ...logged, request } as PasswordRequest, state, index);
+}
+
+function outcomeOf(logged: AuthRequest, state: ReplicatedState, index: LogIndex): Outcome {
   try {
     return { response: runCommand(logged.kind, logged, state, index) };
   } catch (error) {
@@ -114,19 +148,4 @@ function runCommand<Kind extends AuthKind>(
 function checkRoot(auth: AuthStore, identity: Identity): void {
   const denial = auth.adminDenial(identity);
   if (denial !== undefined) throw denial;
-}
-
-/**
- * Throws UnsupportedEntryError for a plaintext password. etcd up to 3.4 wrote them to the raft log,
- * and each member hashed them with its own salt, which is not deterministic.
- */
-function checkHashed({ password, hashedPassword }: Passwords): void {
-  if (password !== '' && hashedPassword === '') {
-    throw new UnsupportedEntryError('a plaintext password, as written by etcd 3.4 and earlier');
-  }
-}
-
-interface Passwords {
-  readonly password: string;
-  readonly hashedPassword: string;
 }

@@ -19,7 +19,7 @@ import {
 } from '../../pb/index.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { ServerError } from '../cluster/server-error.ts';
-import { applyAuth } from './auth-requests.ts';
+import { applyAuth, type HashPassword } from './auth-requests.ts';
 import { keyDenial } from './key-permissions.ts';
 import type { ReplicatedState } from './replicated-state.ts';
 import type { AnyRequest, LoggedRequest, Outcome, RequestKind, ResponseOf } from './requests.ts';
@@ -35,6 +35,7 @@ export interface EntryContext {
   readonly isAwaited: boolean;
   /** Keys that the response leaves out. */
   readonly hidden?: KeySpan | undefined;
+  readonly hashPassword: HashPassword;
 }
 
 /**
@@ -44,7 +45,7 @@ export interface EntryContext {
 export function applyRequest(
   logged: LoggedRequest,
   state: ReplicatedState,
-  { index, nowMs, isAwaited, hidden }: EntryContext,
+  { index, nowMs, isAwaited, hidden, hashPassword }: EntryContext,
 ): Outcome | Steps<Outcome> {
   const { identity } = logged;
   const rejection = alarmRejection(logged, state) ?? keyDenial(logged, identity, state);
@@ -74,7 +75,7 @@ export function applyRequest(
       // Only etcd's tests propose this, to produce a WAL that requires a given etcd version.
       return { response: undefined };
     default:
-      return applyAuth(logged, state, index);
+      return applyAuth(logged, state, { index, hashPassword });
   }
 }
 

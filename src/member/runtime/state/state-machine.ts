@@ -2,6 +2,7 @@
  * Applies entries to one `StateData`, flushes it to the backend, measures its size and takes
  * snapshots of it. Installing a snapshot replaces the whole state machine.
  */
+
 import type { LogIndex } from '../../../base/ids.ts';
 import type { BackendQuota } from '../../../base/ports/backend.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
@@ -21,6 +22,7 @@ import type { ResponseMemory } from '../response-memory.ts';
 import { BackendFlusher } from './backend-flusher.ts';
 import { checkSnapshot } from './checked-snapshot.ts';
 import { type LogSnapshotOptions, LogSnapshots } from './log-snapshots.ts';
+import { hashLoggedPassword } from './logged-password.ts';
 import type { StateData } from './state-data.ts';
 
 /** How many of the next entries have their values read together with those of a suspended one. */
@@ -81,6 +83,7 @@ export class StateMachine implements EntrySink {
       raft: ports.raft,
       quota: ports.quota,
       events: ports.events,
+      hashPassword: hashLoggedPassword,
       logger: ports.logger,
       buffer,
     });

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { compareSync } from 'bcryptjs';
 import type { Identity } from '../../../../src/auth/index.ts';
 import { utf8Bytes } from '../../../../src/base/utf8.ts';
 import {
@@ -148,11 +149,24 @@ describe('auth entries', () => {
     await sim.stop();
   });
 
-  it('APPLY-I11: a plaintext password from etcd 3.4 is fatal, and is not leaked', async () => {
-    const { sim, apply } = await setUp();
-    await apply({ authUserAdd: AuthUserAddRequest.create({ name: 'a', password: 'secret' }) });
-    const [error] = sim.fatals;
-    assert.match(String(error), /a plaintext password, as written by etcd 3\.4 and earlier/);
-    assert.doesNotMatch(String(error), /secret/);
+  it('APPLY-I11: a plaintext password from etcd 3.4 is stored as a hash, the same on every member', async () => {
+    const replay = async (): Promise<string[]> => {
+      const { sim, member, apply } = await setUp();
+      await apply({ authUserAdd: AuthUserAddRequest.create({ name: 'root', password: 'secret' }) });
+      await apply({ authUserAdd: AuthUserAddRequest.create({ name: 'u', password: 'old' }) });
+      await apply({
+        authUserChangePassword: { name: 'u', password: 'secret', hashedPassword: '' },
+      });
+      await apply({ authUserGrantRole: { user: 'root', role: 'root' } });
+      await apply({ authEnable: {} });
+      assert.deepEqual(sim.fatals, []);
+      const hashes = ['root', 'u'].map((name) => Buffer.from(member.auth.passwordHash(name) ?? []));
+      await sim.stop();
+      return hashes.map(String);
+    };
+    const hashes = await replay();
+    for (const hash of hashes) assert.ok(compareSync('secret', hash));
+    assert.notEqual(hashes[0], hashes[1]);
+    assert.deepEqual(await replay(), hashes);
   });
 });

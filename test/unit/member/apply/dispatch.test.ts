@@ -123,7 +123,12 @@ describe('lease checkpoints in the log', () => {
       } as unknown as ReplicatedState;
       const request = { checkpoints: [{ ID: 7n, remainingTTL: 700 }] };
       const logged = { kind: 'leaseCheckpoint', request, id: 1n, identity: NOBODY } as const;
-      const result = applyRequest(logged, state, { index: 5, nowMs: 0, isAwaited: true });
+      const result = applyRequest(logged, state, {
+        index: 5,
+        nowMs: 0,
+        isAwaited: true,
+        hashPassword: () => assert.fail(),
+      });
       const { error } = 'next' in result ? runSteps(result) : result;
       const [row = new Uint8Array()] = bucket.rows.values();
       assert.deepEqual([error, lessor.isCheckpointed(7n)], [undefined, true]);
