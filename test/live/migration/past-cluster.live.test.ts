@@ -126,6 +126,8 @@ describe('clusters with a past', { skip: oldEtcdsSkipReason(), concurrency: 2 },
     ];
     await launchAll('3.4', [a, b]);
     await a.ctl('put', 'key', 'from 3.4');
+    // This leaves root's password in the raft log, in plaintext.
+    await addRoot(a);
     await launchAll('3.5.16', [a, b]);
     await a.ctl('member', 'add', 'own', '--learner', `--peer-urls=${own.peerUrl}`);
     const flags = [EXISTING, TRIAL];
@@ -147,7 +149,6 @@ describe('clusters with a past', { skip: oldEtcdsSkipReason(), concurrency: 2 },
     );
     assert.match(await own.ctl('get', 'key'), /from 3\.4/);
 
-    await addRoot(own);
     const rejected = await own.tryCtl('auth', 'enable');
     assert.equal(rejected.code, 1);
     assert.match(rejected.output, LENIENT);
@@ -166,6 +167,41 @@ describe('clusters with a past', { skip: oldEtcdsSkipReason(), concurrency: 2 },
     for (const host of [a, b]) await (await host.launch('3.5', all)).untilServing();
     await (await late.launch('etcd-ts', all, ...flags)).untilServing();
     assert.match(await late.ctl(ROOT, 'get', 'key'), /from 3\.4/);
+  });
+
+  it('COMPARE-I4: a voter lacks the last write of etcd -> outvoted, and auto-repair does not confirm it', async (t) => {
+    const hosts = await hostsOf(t, 'a', 'b', 'own');
+    const [a, b, own] = hosts as [Host, Host, Host];
+    for (const host of [a, b]) await host.launch('3.5.16', hosts);
+    await a.running.untilServing();
+    const member = await own.launch('etcd-ts', hosts, TRIAL, '--auto-repair-interval=1s');
+    await member.untilServing();
+    await addRoot(a);
+    await a.ctl('role', 'add', 'app');
+    await a.ctl('role', 'grant-permission', 'app', 'write', 'k');
+    await a.ctl('user', 'add', 'app:pw');
+    await a.ctl('user', 'grant-role', 'app', 'app');
+    await a.ctl('auth', 'enable');
+    const post = async (path: string, body: object, headers = {}) => {
+      const init = { method: 'POST', body: JSON.stringify(body), headers };
+      const response = await fetch(`http://${a.running.endpoint}/v3/${path}`, init);
+      return (await response.json()) as { token?: string; succeeded?: boolean };
+    };
+    const { token } = await post('auth/authenticate', { name: 'app', password: 'pw' });
+    // etcd-ts denies `prev_kv` to a user who may not read the key.
+    const success = [{ request_put: { key: btoa('k'), prev_kv: true } }];
+    assert.equal((await post('kv/txn', { success }, { authorization: token })).succeeded, true);
+    await untilLogged(member, 'differs from that of a quorum');
+    const comparisons = async (): Promise<number> =>
+      [
+        ...(await page(member, '/metrics')).matchAll(
+          /^etcd_ts_state_comparisons_total\{.*\} (\d+)/gm,
+        ),
+      ].reduce((sum, [, count]) => sum + Number(count), 0);
+    const before = await comparisons();
+    await until('more comparisons', async () => (await comparisons()) >= before + 3);
+    assert.doesNotMatch(member.log, /no longer differs/);
+    assert.match(await page(member, '/metrics'), /^etcd_ts_state_diverged 1$/m);
   });
 
   it('3.5.16 has promoted, updated and removed members -> a takeover and a new member have its list', async (t) => {

@@ -161,19 +161,24 @@ export class DivergenceCheck implements PeriodicTask {
     requestReport?: RequestReport,
   ): Promise<HashComparison | undefined> {
     const { keeper } = this;
-    const { state, clock, provenance } = this.#ports;
+    const { state, clock, provenance, peerHealth } = this.#ports;
     const [{ machine }, outvoters] = [state, keeper.outvotedBy.join()];
     const { store, cluster, buffer } = machine.state;
     const { appliedIndex } = buffer;
     const summaries = () => ({
       unequal: [...keeper.unequal],
       outvotedBy: keeper.outvotedBy.filter(
-        (id) => this.#isEnabled && !this.#unrefuted.includes(id),
+        (id) => this.#isEnabled && !(this.#unrefuted.includes(id) && this.#runsEtcdTs(id)),
       ),
       ownRevision: this.hasNeverServed ? provenance.coveredRevision : undefined,
     });
     const own = { store, cluster, clock, appliedIndex, summaries };
-    const comparison = await compareHashes(own, { ...this.#ports, requestReport }, peers);
+    // Only `EtcdComparison` can end etcd's verdict (COMPARE-I4). If this member lacks the last write,
+    // the hashes of its own revision are equal.
+    const isLeftOut = (id: MemberId): boolean =>
+      this.#isEnabled && keeper.outvotedBy.includes(id) && peerHealth.get(id)?.runsEtcd === true;
+    const asked = peers.filter(({ id }) => !isLeftOut(id));
+    const comparison = await compareHashes(own, { ...this.#ports, requestReport }, asked);
     if (comparison === undefined || state.machine !== machine) return undefined;
     if (comparison.isConfirmed && keeper.outvotedBy.join() !== outvoters) return undefined;
     if (comparison.isConfirmed && requestReport !== undefined)
@@ -221,6 +226,11 @@ export class DivergenceCheck implements PeriodicTask {
       undecidedStates: tiesOf(verdict),
       log: this.logExtent,
     } satisfies SummaryResponse);
+  }
+
+  #runsEtcdTs(id: MemberId): boolean {
+    const peer = this.#ports.peerHealth.get(id);
+    return peer?.contact === 'responds' && !peer.runsEtcd;
   }
 
   #remember(index: LogIndex): void {
@@ -295,12 +305,10 @@ export class DivergenceCheck implements PeriodicTask {
 
   /** Summaries omit the values, so only hashes can show that a difference is really gone. */
   async #review({ own, unrefuted }: SummaryRound): Promise<void> {
-    const { clock, peerHealth } = this.#ports;
+    const { clock } = this.#ports;
     const { current: verdict, hasAutoRepair } = this.keeper;
     // A scan stops an etcd member's writes, so `EtcdComparison` decides when to ask for its hash.
-    const scansFreely = ({ id }: Evidence): boolean =>
-      peerHealth.get(id)?.contact === 'responds' && peerHealth.get(id)?.runsEtcd === false;
-    const peers = unrefuted.filter(scansFreely);
+    const peers = unrefuted.filter(({ id }) => this.#runsEtcdTs(id));
     this.couldHashesDecide = isOutvoted(verdict)
       ? peers.length > 0 && judge(own, peers, own.voters).isConfirmed
       : verdict.state === 'tied' &&
