@@ -88,7 +88,7 @@ export class InProcessCall {
 /** Stands in for the server's side of an HTTP/2 stream. */
 class InProcessStream implements GrpcStream {
   readonly #client: CallClient;
-  readonly #reader = new MessageReader(Number.POSITIVE_INFINITY);
+  readonly #reader = new MessageReader(Number.POSITIVE_INFINITY, { isTrusted: true });
   readonly messageBytesMax = Number.POSITIVE_INFINITY;
   isOver = false;
   /** Request bytes that the handler has not received yet. */

@@ -15,6 +15,7 @@ const GROWTH = 4;
 
 export class MessageReader {
   readonly #messageBytesMax: number;
+  readonly #isTrusted: boolean;
   /** The unread bytes are `buffer[start, end)`. */
   #buffer: Uint8Array = EMPTY_BYTES;
   #start = 0;
@@ -29,7 +30,9 @@ export class MessageReader {
   /** The error that stopped the reader, if any. */
   failure: RpcFailure | undefined;
 
-  constructor(messageBytesMax: number) {
+  /** For a sender that `isTrusted`, a message gets its whole buffer at once, and is never held twice. */
+  constructor(messageBytesMax: number, { isTrusted = false }: { isTrusted?: boolean } = {}) {
+    this.#isTrusted = isTrusted;
     this.#messageBytesMax = messageBytesMax;
   }
 
@@ -100,7 +103,7 @@ export class MessageReader {
     assert(this.#end <= this.#buffer.length, 'reader: end must be within the buffer');
     const isProportional = this.#buffer.length <= GROWTH * this.#end;
     assert(
-      !this.#ownsBuffer || isProportional,
+      !this.#ownsBuffer || this.#isTrusted || isProportional,
       'reader: the buffer must be proportional to the bytes received',
     );
   }
@@ -120,8 +123,9 @@ export class MessageReader {
     if (this.#ownsBuffer && this.#end + bytes <= this.#buffer.length) return;
     const held = this.#end - this.#start;
     const missing = this.#missing();
-    // Memory grows with the bytes received, not with the length that the prefix claims.
-    const wanted = missing > 0 ? Math.min(GROWTH * held, held + missing) : GROWTH * held;
+    // A client's memory grows with the bytes received, not with the length that the prefix claims.
+    const allowed = this.#isTrusted ? Infinity : GROWTH * held;
+    const wanted = missing > 0 ? Math.min(allowed, held + missing) : GROWTH * held;
     const buffer = new Uint8Array(Math.max(held + bytes, wanted));
     buffer.set(this.#buffer.subarray(this.#start, this.#end));
     this.#buffer = buffer;

@@ -12,6 +12,7 @@ import {
   type ServiceMethod,
   type UnaryCall,
 } from '../../../src/grpc/index.ts';
+import { messagePrefix } from '../../../src/grpc/message-prefix.ts';
 import { FakeServer, MESSAGE_BYTES_MAX } from '../../support/core/grpc/fake-server.ts';
 
 const FROM = { peer: '192.0.2.1:50000', clientCommonName: undefined };
@@ -56,6 +57,19 @@ const unary = (handler: (call: UnaryCall, request: Uint8Array) => void): Service
 });
 
 describe('in-process call', () => {
+  it('a response in parts is collected in one buffer, so that it is never held twice', (t) => {
+    const parts = [messagePrefix(0, 300 * ABC.length), ...Array.from({ length: 300 }, () => ABC)];
+    const calls: UnaryCall[] = [];
+    const { client, call } = begin(unary((served) => void calls.push(served)));
+    call.send(ABC);
+    const set = t.mock.method(Object.getPrototypeOf(Uint8Array.prototype) as Uint8Array, 'set');
+    for (const part of parts) void calls[0]?.sendPart?.(part);
+    set.mock.restore();
+    const copies = set.mock.calls.filter(({ arguments: [source] }) => source === ABC);
+    assert.equal(new Set(copies.map((copy) => copy.this)).size, 1);
+    assert.deepEqual(client.events, [parts.slice(1).flatMap((part) => [...part])]);
+  });
+
   it('unary: the handler receives message, metadata and peer; the client, the response', () => {
     const seen: unknown[] = [];
     const { client, call, server } = begin(
