@@ -136,11 +136,16 @@ export class AuthStore {
    */
   passwordHash(name: string): Uint8Array | undefined {
     if (!this.#isEnabled) throw new AuthError('AUTH_NOT_ENABLED', 'authentication is not enabled');
-    const user = this.#users.get(name);
-    if (user !== undefined && hasNoPassword(user)) {
+    if (this.isPasswordless(name)) {
       throw new AuthError('AUTH_NO_PASSWORD_USER', 'the user has no password');
     }
-    return user?.password;
+    return this.#users.get(name)?.password;
+  }
+
+  /** Whether the user was created with `noPassword`. */
+  isPasswordless(name: string): boolean {
+    const user = this.#users.get(name);
+    return user !== undefined && hasNoPassword(user);
   }
 
   /**

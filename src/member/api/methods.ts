@@ -154,7 +154,12 @@ export const METHODS: readonly Method[] = [
     },
   }),
   ...rows(ClusterService, {
-    MemberAdd: { access: 'root', rateLimited: false, http: ['cluster/member/add'] },
+    MemberAdd: {
+      access: 'root',
+      rateLimited: false,
+      http: ['cluster/member/add'],
+      console: 'write',
+    },
     MemberRemove: {
       access: 'root',
       rateLimited: false,

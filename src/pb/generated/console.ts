@@ -126,7 +126,7 @@ export interface SessionResponse {
   isRoot: boolean;
   readable: Stretch[];
   writable: Stretch[];
-  /** These three are set before login, since logging in requires a leader. They identify no member. */
+  /** These four are set before login, which requires a leader and a voter. They identify no member. */
   hasLeader: boolean;
   member: bigint;
   revision: number;
@@ -2806,14 +2806,17 @@ export function writeSlowRequest(m: SlowRequest, w: Writer): void {
 export interface SlowRequestsResponse {
   /** The newest first. */
   requests: SlowRequest[];
+  /** The members that did not respond, or run etcd. */
+  notAsked: string[];
 }
 
 export const SlowRequestsResponse: MessageCodec<SlowRequestsResponse> = {
   typeName: 'etcdts.SlowRequestsResponse',
   fields: [
     { protoName: 'requests', name: 'requests', number: 1, kind: 'message', presence: 'repeated', message: () => SlowRequest },
+    { protoName: 'not_asked', name: 'notAsked', number: 2, kind: 'string', presence: 'repeated' },
   ],
-  create: (given = {}) => ({ requests: given.requests ?? [] }),
+  create: (given = {}) => ({ requests: given.requests ?? [], notAsked: given.notAsked ?? [] }),
   decode: (bytes) => SlowRequestsResponse.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newSlowRequestsResponse();
@@ -2829,10 +2832,10 @@ export const SlowRequestsResponse: MessageCodec<SlowRequestsResponse> = {
 };
 
 export function newSlowRequestsResponse(): SlowRequestsResponse {
-  return { requests: [] };
+  return { requests: [], notAsked: [] };
 }
 
-const SlowRequestsResponse_NUMBERS: readonly number[] = [1];
+const SlowRequestsResponse_NUMBERS: readonly number[] = [1, 2];
 
 export function mergeSlowRequestsResponse(m: SlowRequestsResponse, r: Reader): void {
   while (!r.done) {
@@ -2846,6 +2849,10 @@ export function mergeSlowRequestsResponse(m: SlowRequestsResponse, r: Reader): v
         m.requests.push(item);
         break;
       }
+      case 18: {
+        m.notAsked.push(r.string());
+        break;
+      }
       default:
         r.skipUnknown(tag, SlowRequestsResponse_NUMBERS);
     }
@@ -2853,6 +2860,10 @@ export function mergeSlowRequestsResponse(m: SlowRequestsResponse, r: Reader): v
 }
 
 export function writeSlowRequestsResponse(m: SlowRequestsResponse, w: Writer): void {
+  for (let i = m.notAsked.length - 1; i >= 0; i--) {
+    w.string(m.notAsked[i] as string);
+    w.tag(18);
+  }
   for (let i = m.requests.length - 1; i >= 0; i--) {
     const mark = w.length;
     writeSlowRequest(m.requests[i] as SlowRequest, w);
@@ -3689,6 +3700,228 @@ export function writeTicketResponse(m: TicketResponse, w: Writer): void {
   }
 }
 
+/** etcdts.DownloadRequest. */
+export interface DownloadRequest {
+  ticket: string;
+}
+
+export const DownloadRequest: MessageCodec<DownloadRequest> = {
+  typeName: 'etcdts.DownloadRequest',
+  fields: [
+    { protoName: 'ticket', name: 'ticket', number: 1, kind: 'string', presence: 'implicit' },
+  ],
+  create: (given = {}) => ({ ticket: given.ticket ?? '' }),
+  decode: (bytes) => DownloadRequest.decodeFrom(new Reader(bytes)),
+  decodeFrom(reader) {
+    const message = newDownloadRequest();
+    mergeDownloadRequest(message, reader);
+    return message;
+  },
+  encode(message) {
+    sharedWriter.reset();
+    writeDownloadRequest(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  write: writeDownloadRequest,
+};
+
+export function newDownloadRequest(): DownloadRequest {
+  return { ticket: '' };
+}
+
+const DownloadRequest_NUMBERS: readonly number[] = [1];
+
+export function mergeDownloadRequest(m: DownloadRequest, r: Reader): void {
+  while (!r.done) {
+    const tag = r.tag();
+    switch (tag) {
+      case 10: {
+        m.ticket = r.string();
+        break;
+      }
+      default:
+        r.skipUnknown(tag, DownloadRequest_NUMBERS);
+    }
+  }
+}
+
+export function writeDownloadRequest(m: DownloadRequest, w: Writer): void {
+  if (m.ticket !== '') {
+    w.string(m.ticket);
+    w.tag(10);
+  }
+}
+
+/**
+ * Neither field is set while the download runs.
+ * etcdts.DownloadState.
+ */
+export interface DownloadState {
+  isSent: boolean;
+  error: string;
+}
+
+export const DownloadState: MessageCodec<DownloadState> = {
+  typeName: 'etcdts.DownloadState',
+  fields: [
+    { protoName: 'is_sent', name: 'isSent', number: 1, kind: 'bool', presence: 'implicit' },
+    { protoName: 'error', name: 'error', number: 2, kind: 'string', presence: 'implicit' },
+  ],
+  create: (given = {}) => ({ isSent: given.isSent ?? false, error: given.error ?? '' }),
+  decode: (bytes) => DownloadState.decodeFrom(new Reader(bytes)),
+  decodeFrom(reader) {
+    const message = newDownloadState();
+    mergeDownloadState(message, reader);
+    return message;
+  },
+  encode(message) {
+    sharedWriter.reset();
+    writeDownloadState(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  write: writeDownloadState,
+};
+
+export function newDownloadState(): DownloadState {
+  return { isSent: false, error: '' };
+}
+
+const DownloadState_NUMBERS: readonly number[] = [1, 2];
+
+export function mergeDownloadState(m: DownloadState, r: Reader): void {
+  while (!r.done) {
+    const tag = r.tag();
+    switch (tag) {
+      case 8: {
+        m.isSent = r.bool();
+        break;
+      }
+      case 18: {
+        m.error = r.string();
+        break;
+      }
+      default:
+        r.skipUnknown(tag, DownloadState_NUMBERS);
+    }
+  }
+}
+
+export function writeDownloadState(m: DownloadState, w: Writer): void {
+  if (m.error !== '') {
+    w.string(m.error);
+    w.tag(18);
+  }
+  if (m.isSent) {
+    w.bool(m.isSent);
+    w.tag(8);
+  }
+}
+
+/** etcdts.UserChoice. */
+export interface UserChoice {
+  name: string;
+}
+
+export const UserChoice: MessageCodec<UserChoice> = {
+  typeName: 'etcdts.UserChoice',
+  fields: [
+    { protoName: 'name', name: 'name', number: 1, kind: 'string', presence: 'implicit' },
+  ],
+  create: (given = {}) => ({ name: given.name ?? '' }),
+  decode: (bytes) => UserChoice.decodeFrom(new Reader(bytes)),
+  decodeFrom(reader) {
+    const message = newUserChoice();
+    mergeUserChoice(message, reader);
+    return message;
+  },
+  encode(message) {
+    sharedWriter.reset();
+    writeUserChoice(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  write: writeUserChoice,
+};
+
+export function newUserChoice(): UserChoice {
+  return { name: '' };
+}
+
+const UserChoice_NUMBERS: readonly number[] = [1];
+
+export function mergeUserChoice(m: UserChoice, r: Reader): void {
+  while (!r.done) {
+    const tag = r.tag();
+    switch (tag) {
+      case 10: {
+        m.name = r.string();
+        break;
+      }
+      default:
+        r.skipUnknown(tag, UserChoice_NUMBERS);
+    }
+  }
+}
+
+export function writeUserChoice(m: UserChoice, w: Writer): void {
+  if (m.name !== '') {
+    w.string(m.name);
+    w.tag(10);
+  }
+}
+
+/** etcdts.LoginMeansResponse. */
+export interface LoginMeansResponse {
+  /** The user was created without a password, and cannot be given one. */
+  isPasswordless: boolean;
+}
+
+export const LoginMeansResponse: MessageCodec<LoginMeansResponse> = {
+  typeName: 'etcdts.LoginMeansResponse',
+  fields: [
+    { protoName: 'is_passwordless', name: 'isPasswordless', number: 1, kind: 'bool', presence: 'implicit' },
+  ],
+  create: (given = {}) => ({ isPasswordless: given.isPasswordless ?? false }),
+  decode: (bytes) => LoginMeansResponse.decodeFrom(new Reader(bytes)),
+  decodeFrom(reader) {
+    const message = newLoginMeansResponse();
+    mergeLoginMeansResponse(message, reader);
+    return message;
+  },
+  encode(message) {
+    sharedWriter.reset();
+    writeLoginMeansResponse(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  write: writeLoginMeansResponse,
+};
+
+export function newLoginMeansResponse(): LoginMeansResponse {
+  return { isPasswordless: false };
+}
+
+const LoginMeansResponse_NUMBERS: readonly number[] = [1];
+
+export function mergeLoginMeansResponse(m: LoginMeansResponse, r: Reader): void {
+  while (!r.done) {
+    const tag = r.tag();
+    switch (tag) {
+      case 8: {
+        m.isPasswordless = r.bool();
+        break;
+      }
+      default:
+        r.skipUnknown(tag, LoginMeansResponse_NUMBERS);
+    }
+  }
+}
+
+export function writeLoginMeansResponse(m: LoginMeansResponse, w: Writer): void {
+  if (m.isPasswordless) {
+    w.bool(m.isPasswordless);
+    w.tag(8);
+  }
+}
+
 /** Service etcdts.Console. */
 export const ConsoleService: {
   readonly typeName: string;
@@ -3708,6 +3941,8 @@ export const ConsoleService: {
     readonly Sizes: MethodDescriptor<Nothing, SizesResponse>;
     readonly Usage: MethodDescriptor<UsageRequest, UsageReport>;
     readonly Ticket: MethodDescriptor<Nothing, TicketResponse>;
+    readonly Download: MethodDescriptor<DownloadRequest, DownloadState>;
+    readonly LoginMeans: MethodDescriptor<UserChoice, LoginMeansResponse>;
     readonly DefragmentMember: MethodDescriptor<MemberChoice, Nothing>;
     readonly MakeLeader: MethodDescriptor<MemberChoice, Nothing>;
   };
@@ -3729,6 +3964,8 @@ export const ConsoleService: {
     Sizes: { name: 'Sizes', path: '/etcdts.Console/Sizes', request: Nothing, response: SizesResponse, requestStream: false, responseStream: false },
     Usage: { name: 'Usage', path: '/etcdts.Console/Usage', request: UsageRequest, response: UsageReport, requestStream: false, responseStream: false },
     Ticket: { name: 'Ticket', path: '/etcdts.Console/Ticket', request: Nothing, response: TicketResponse, requestStream: false, responseStream: false },
+    Download: { name: 'Download', path: '/etcdts.Console/Download', request: DownloadRequest, response: DownloadState, requestStream: false, responseStream: false },
+    LoginMeans: { name: 'LoginMeans', path: '/etcdts.Console/LoginMeans', request: UserChoice, response: LoginMeansResponse, requestStream: false, responseStream: false },
     DefragmentMember: { name: 'DefragmentMember', path: '/etcdts.Console/DefragmentMember', request: MemberChoice, response: Nothing, requestStream: false, responseStream: false },
     MakeLeader: { name: 'MakeLeader', path: '/etcdts.Console/MakeLeader', request: MemberChoice, response: Nothing, requestStream: false, responseStream: false },
   },

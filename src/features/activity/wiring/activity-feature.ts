@@ -147,9 +147,10 @@ class Activity {
     const line = await Promise.race([
       rewoundLine(auditLog()?.path ?? '', member.store.currentRevision),
       late,
-    ]).catch(
-      (error: unknown) => void logger.warn('failed to read the end of the audit log', { error }),
-    );
+    ]).catch((error: unknown) => {
+      logger.warn('failed to read the end of the audit log', { error });
+      return undefined;
+    });
     if (line !== undefined) beginAuditFile(line);
   }
 

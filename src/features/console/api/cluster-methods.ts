@@ -1,4 +1,5 @@
 /** The console's methods about members. Other members are queried on their peer port. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { defined } from '../../../base/assert.ts';
 import { EMPTY_BYTES } from '../../../base/bytes.ts';
 import { messageOf } from '../../../base/error-text.ts';
@@ -6,7 +7,7 @@ import type { MemberId } from '../../../base/ids.ts';
 import { RpcError } from '../../../grpc/index.ts';
 import type { ServiceEntry } from '../../../member/api/decoded-request.ts';
 import { alarmName } from '../../../member/api/maintenance.ts';
-import type { ClusterMember } from '../../../member/cluster/member.ts';
+import { type ClusterMember, hexId } from '../../../member/cluster/member.ts';
 import type { PeerActivity } from '../../../member/cluster/peer-activity.ts';
 import { ServerError } from '../../../member/cluster/server-error.ts';
 import { SLOW_CALLS_MAX } from '../../../member/meters/slow-calls.ts';
@@ -39,6 +40,8 @@ const TIMEOUTS_MS: Readonly<Record<StatusRpc, number>> = {
 };
 /** Another member's status is cached for this long, however many pages are open. */
 const STATUS_CACHE_MS = 2000;
+/** A defragmentation is no longer awaited once its member has been away for this long. */
+const AWAY_MS = 10_000;
 
 export interface ClusterMethodPorts {
   readonly member: Member;
@@ -74,7 +77,7 @@ export class ClusterMethods {
         ),
       ),
       forRoot(SlowRequests, () => this.#slowRequests()),
-      forRoot(DefragmentMember, ({ id }) => this.#callMember(id, 'defragment').then(() => ({}))),
+      forRoot(DefragmentMember, ({ id }) => this.#defragment(id).then(() => ({}))),
       forRoot(MakeLeader, async (choice) => {
         if (raft.leader === NO_MEMBER) throw new ServerError('SERVER_NO_LEADER', 'no leader');
         await this.#callMember(raft.leader, 'hand-over', MemberChoice.encode(choice));
@@ -93,6 +96,23 @@ export class ClusterMethods {
       body,
       { timeoutMs: TIMEOUTS_MS[rpc] },
     );
+  }
+
+  /** A host that fails or freezes does not close the connection. */
+  async #defragment(id: MemberId): Promise<void> {
+    const ended = new AbortController();
+    const failIfAway = async (): Promise<never> => {
+      do await sleep(1000, undefined, { signal: ended.signal });
+      while (this.#healthOf(id).downMs < AWAY_MS);
+      const name = this.#ports.member.cluster.member(id)?.name ?? hexId(id);
+      throw new RpcError('Unavailable', `${name} has stopped responding`);
+    };
+    try {
+      await Promise.race([this.#callMember(id, 'defragment'), failIfAway()]);
+    } finally {
+      ended.abort();
+      this.#cache.delete(id);
+    }
   }
 
   async #members(): Promise<MembersResponse> {
@@ -161,14 +181,20 @@ export class ClusterMethods {
     return { isConnected, error: messageOf(failure) };
   }
 
-  /** Omits the members that do not respond, or run etcd or an earlier release. */
   async #slowRequests(): Promise<SlowRequestsResponse> {
+    const notAsked: string[] = [];
     const responses = await Promise.all(
-      this.#ports.member.cluster.members.map(({ id }) =>
-        this.#callMember(id, 'slow').catch(() => EMPTY_BYTES),
+      this.#ports.member.cluster.members.map(({ id, name }) =>
+        this.#callMember(id, 'slow').catch(() => {
+          notAsked.push(name || hexId(id));
+          return EMPTY_BYTES;
+        }),
       ),
     );
     const requests = responses.flatMap((body) => SlowRequestsResponse.decode(body).requests);
-    return { requests: requests.sort((a, b) => b.timeMs - a.timeMs).slice(0, SLOW_CALLS_MAX) };
+    return {
+      requests: requests.sort((a, b) => b.timeMs - a.timeMs).slice(0, SLOW_CALLS_MAX),
+      notAsked: notAsked.sort(),
+    };
   }
 }

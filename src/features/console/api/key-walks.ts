@@ -86,28 +86,42 @@ function collapsedFolder(
   };
 }
 
-/** The keys that contain a text, ignoring case. */
+/** The keys that contain a text, ignoring case. Deleted keys fill the room that live ones leave. */
 export async function search(
   { text, limit }: SearchRequest,
   { spans, step }: Walk,
 ): Promise<SearchResponse> {
   const hitsMax = Math.min(limit || HITS_MAX, HITS_MAX);
-  const hits: Hit[] = [];
-  let bytes = 0;
+  const [live, deleted] = [new Hits(hitsMax), new Hits(hitsMax)];
   const matches = matcherOf(text);
   const visit = (key: Uint8Array, isLive: boolean): void => {
-    if (!matches(key)) return;
-    hits.push({ key, isDeleted: !isLive });
-    bytes += key.length;
+    if (matches(key)) (isLive ? live : deleted).add({ key, isDeleted: !isLive });
   };
   for (const span of spans) {
-    for (let start: Uint8Array | undefined = span.start; start !== undefined; ) {
+    for (let start: Uint8Array | undefined = span.start; start !== undefined && !live.more; )
       start = (await step()).walk({ start, end: span.end }, 500, visit);
-      if (hits.length > hitsMax || bytes > RESPONSE_BYTES)
-        return { hits: hits.slice(0, hitsMax), more: true };
-    }
   }
-  return { hits, more: false };
+  for (const hit of deleted.hits) live.add(hit);
+  return { hits: live.hits, more: live.more || deleted.more };
+}
+
+/** As many hits as fit into a response. */
+class Hits {
+  readonly hits: Hit[] = [];
+  more = false;
+  readonly #hitsMax: number;
+  #bytes = 0;
+
+  constructor(hitsMax: number) {
+    this.#hitsMax = hitsMax;
+  }
+
+  add(hit: Hit): void {
+    this.more ||= this.hits.length === this.#hitsMax || this.#bytes > RESPONSE_BYTES;
+    if (this.more) return;
+    this.hits.push(hit);
+    this.#bytes += hit.key.length;
+  }
 }
 
 const LOWER_CASE = Uint8Array.from({ length: 256 }, (_, byte) =>

@@ -121,6 +121,7 @@ export class MemberStatusHandler {
     const member = this.#config.name;
     return {
       requests: this.#member.meters.requests.slow.recent.map((call) => ({ ...call, member })),
+      notAsked: [],
     };
   }
 

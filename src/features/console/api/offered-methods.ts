@@ -22,6 +22,8 @@ const OWN: Readonly<Record<OwnMethod, NonNullable<Method['console']>>> = {
   Sizes: 'read',
   Usage: 'read',
   Ticket: 'read',
+  Download: 'read',
+  LoginMeans: 'read',
   DefragmentMember: 'write',
   MakeLeader: 'write',
 };

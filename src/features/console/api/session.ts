@@ -60,6 +60,7 @@ function quorumOf({ member: { raft, cluster }, peers }: SessionPorts): Partial<S
     hasLeader: raft.leader !== NO_MEMBER,
     voters: voters.length,
     connectedVoters: connected.length,
+    isLearner: cluster.member(cluster.localId)?.isLearner === true,
   };
 }
 
@@ -82,7 +83,6 @@ function factsFor(
     member: cluster.localId,
     memberName: config.name,
     clientUrls: urlTexts(config.advertiseClientUrls),
-    isLearner: cluster.member(cluster.localId)?.isLearner === true,
     hasNospaceAlarm: alarms.isActive(AlarmType.NOSPACE),
     maySnapshot: snapshotDenial(config, member) === undefined,
     timesSinceMs: notes.timesSinceMs,

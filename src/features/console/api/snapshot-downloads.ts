@@ -10,7 +10,7 @@ import { tokenOf } from '../../../member/api/callers.ts';
 import { failureOf } from '../../../member/api/rpc-errors.ts';
 import type { Config } from '../../../member/config/config.ts';
 import type { MemberView } from '../../../member/runtime/member-view.ts';
-import type { Task } from '../../../pb/generated/console.ts';
+import type { DownloadState, Task } from '../../../pb/generated/console.ts';
 import { MaintenanceService, SnapshotResponse } from '../../../pb/index.ts';
 import { sendText } from '../../../server/http/responses.ts';
 
@@ -44,6 +44,8 @@ export class SnapshotDownloads {
   readonly #clock: Clock;
   readonly #tasks: Set<Task>;
   readonly #tickets = new Map<string, Ticket>();
+  /** The downloads that have started, by their tickets. */
+  readonly #states = new Map<string, DownloadState>();
 
   constructor(clock: Clock, tasks: Set<Task>) {
     this.#clock = clock;
@@ -63,6 +65,12 @@ export class SnapshotDownloads {
     return ticket;
   }
 
+  stateOf(ticket: string): DownloadState {
+    const isValid = (this.#tickets.get(ticket)?.endMs ?? -Infinity) >= this.#clock.monotonicMs();
+    const error = isValid ? '' : 'it did not start, or the member has restarted';
+    return this.#states.get(ticket) ?? { isSent: false, error };
+  }
+
   send(ticket: string, grpc: CallTarget['grpc'], response: ServerResponse): void {
     const held = this.#tickets.get(ticket);
     this.#tickets.delete(ticket);
@@ -73,6 +81,10 @@ export class SnapshotDownloads {
         'Invalid download ticket: a ticket is valid once, for 30 seconds.\n',
       );
     }
+    const state = { isSent: false, error: '' };
+    const [oldest = ''] = this.#states.keys();
+    if (this.#states.size === TICKETS_MAX) this.#states.delete(oldest);
+    this.#states.set(ticket, state);
     const task = { kind: 'snapshot', done: 0, total: 0 };
     const call = new InProcessCall(
       { ...held, grpc, path: MaintenanceService.methods.Snapshot.path },
@@ -80,6 +92,7 @@ export class SnapshotDownloads {
         onMessage: (message) =>
           this.#write(SnapshotResponse.decode(message), task, response, held.fileName),
         onEnd: (failure) => {
+          state.error ||= failure?.message ?? '';
           if (failure === undefined) response.end();
           else if (response.headersSent) response.destroy();
           else sendText(response, 503, `${failure.message}\n`);
@@ -91,6 +104,8 @@ export class SnapshotDownloads {
     this.#tasks.add(task);
     response.on('drain', () => call.drained());
     response.once('close', () => {
+      state.isSent = state.error === '' && response.writableFinished;
+      if (!state.isSent) state.error ||= 'the connection was closed';
       this.#tasks.delete(task);
       call.cancel();
     });

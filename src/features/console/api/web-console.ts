@@ -89,6 +89,10 @@ export class WebConsole {
       ...new KeyMethods(member, this.#notes).entries(methods),
       ...new ClusterMethods(ports).entries(methods),
       usageMethod(member, methods),
+      methods.forRoot(ConsoleService.methods.LoginMeans, ({ name }) => ({
+        isPasswordless: member.auth.isPasswordless(name),
+      })),
+      methods.forRoot(ConsoleService.methods.Download, ({ ticket }) => downloads.stateOf(ticket)),
       methods.forRoot(ConsoleService.methods.Ticket, (_, { call }) => {
         const source = {
           label: config.console.label,

@@ -8,6 +8,12 @@ export class UserError extends Error {
   override readonly name = 'UserError';
 }
 
+/** Controls an action that takes many requests. */
+export interface Job {
+  readonly stop?: AbortSignal;
+  readonly onProgress?: (done: number, total: number) => void;
+}
+
 export async function call<Name extends MethodName>(
   name: Name,
   request: Asked<Name>,

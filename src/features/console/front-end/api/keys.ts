@@ -1,10 +1,11 @@
 /** Reads keys, and writes them only if they are unchanged since they were read. */
 import type { KeyValue } from '../../../../pb/index.ts';
-import { partsOf } from '../bytes/ranges.ts';
+import { holds, partsOf } from '../bytes/ranges.ts';
 import type { Bytes } from '../bytes/text.ts';
 import { t } from '../texts/texts.ts';
-import { call, UserError } from './calls.ts';
-import { session } from './session.ts';
+import { call, type Job, UserError } from './calls.ts';
+import { mayWrite, session } from './session.ts';
+import { CallError, isDenial } from './transport.ts';
 import type { Plain } from './wire.ts';
 
 export type StoredKey = Plain<KeyValue>;
@@ -12,6 +13,8 @@ export type StoredKey = Plain<KeyValue>;
 /** Size limits for one export, import or restore, which the page holds in memory. */
 export const BULK = { keys: 100_000, bytes: 128_000_000 };
 export const BY_MOD_REVISION = 2;
+/** Browsers open six connections to a host, and the page's polls need some. */
+const PARALLEL_CALLS = 4;
 
 export interface KeyChange {
   readonly key: Bytes;
@@ -22,26 +25,41 @@ export interface KeyChange {
   readonly lease: bigint;
 }
 
-export async function readKey(
-  key: Bytes,
-  revision = 0,
-  stop?: AbortSignal,
-): Promise<StoredKey | undefined> {
-  return (
-    await call(
-      'Range',
-      { key, revision, serializable: !session().hasLeader || session().isLearner },
-      stop,
-    )
-  ).kvs[0];
+export async function readKey(key: Bytes): Promise<StoredKey | undefined> {
+  const serializable = !session().hasLeader || session().isLearner;
+  return (await call('Range', { key, serializable })).kvs[0];
 }
 
-export async function readKeys(keys: readonly Bytes[], stop?: AbortSignal): Promise<StoredKey[]> {
+async function forEachInParallel<T>(
+  items: readonly T[],
+  run: (item: T) => Promise<void>,
+): Promise<void> {
+  for (let at = 0; at < items.length; at += PARALLEL_CALLS)
+    await Promise.all(items.slice(at, at + PARALLEL_CALLS).map(run));
+}
+
+/** Those of `keys` that exist and are readable. It uses transactions, which a read-only console rejects. */
+export async function readKeys(
+  keys: readonly { key: Bytes }[],
+  { stop, onProgress }: Job = {},
+): Promise<StoredKey[]> {
+  const readable = partsOf('', session().readable);
+  const ranges = keys
+    .map(({ key }) => ({ key }))
+    .filter(({ key }) => readable.some((range) => holds(range, key)));
   const held = new Held();
-  for (let at = 0; at < keys.length; at += 16) {
-    const found = await Promise.all(keys.slice(at, at + 16).map((key) => readKey(key, 0, stop)));
-    held.add(found.filter((one) => one !== undefined));
-  }
+  let done = 0;
+  await forEachInParallel([...inTransactions(ranges)], async (group) => {
+    const success = group.map((requestRange) => ({ requestRange }));
+    const { responses } = await call('Txn', { success }, stop).catch((error: unknown) => {
+      throw error instanceof CallError
+        ? new CallError(error.message, { isWrite: false, isUnreachable: error.isUnreachable })
+        : error;
+    });
+    held.add(responses.flatMap(({ responseRange }) => responseRange?.kvs ?? []));
+    done += group.length;
+    onProgress?.(done, ranges.length);
+  });
   return held.rows;
 }
 
@@ -103,23 +121,44 @@ export async function change(changes: readonly KeyChange[]): Promise<KeyChange[]
   }));
 }
 
-/** Those of the `leases` that have expired or were revoked. */
-export async function endedLeases(leases: readonly bigint[]): Promise<Set<bigint>> {
-  const ids = [...new Set(leases)].filter((ID) => ID !== 0n);
-  const ended = new Set<bigint>();
-  for (let at = 0; at < ids.length; at += 16) {
-    const found = await Promise.all(
-      ids.slice(at, at + 16).map((ID) => call('LeaseTimeToLive', { ID })),
-    );
-    for (const { ID, TTL } of found) if (TTL < 0) ended.add(ID);
+/** A put may name a lease only if its user may write all keys of that lease. */
+type LeaseObstacle = 'ended' | 'forbidden';
+
+async function obstacleOfLease(ID: bigint, stop?: AbortSignal): Promise<LeaseObstacle | undefined> {
+  try {
+    const { TTL, keys } = await call('LeaseTimeToLive', { ID, keys: !session().isRoot }, stop);
+    if (TTL < 0) return 'ended';
+    return keys.every(mayWrite) ? undefined : 'forbidden';
+  } catch (error) {
+    if (isDenial(error)) return 'forbidden';
+    throw error;
   }
-  return ended;
 }
 
-/** The changes in groups that each fit one transaction. */
-export function* inTransactions(changes: readonly KeyChange[]): Generator<KeyChange[]> {
+/** Those of the `leases` to which the user cannot attach a key. */
+export async function unusableLeases(
+  leases: readonly bigint[],
+  stop?: AbortSignal,
+): Promise<Map<bigint, LeaseObstacle>> {
+  const ids = [...new Set(leases)].filter((ID) => ID !== 0n);
+  if (session().isRoot && ids.length > 100) {
+    const live = new Set((await call('LeaseLeases', {}, stop)).leases.map(({ ID }) => ID));
+    return new Map(ids.filter((ID) => !live.has(ID)).map((ID) => [ID, 'ended']));
+  }
+  const unusable = new Map<bigint, LeaseObstacle>();
+  await forEachInParallel(ids, async (ID) => {
+    const obstacle = await obstacleOfLease(ID, stop);
+    if (obstacle !== undefined) unusable.set(ID, obstacle);
+  });
+  return unusable;
+}
+
+/** The operations in groups that each fit one transaction. */
+export function* inTransactions<Op extends { key: Bytes; value?: Bytes | undefined }>(
+  changes: readonly Op[],
+): Generator<Op[]> {
   const { txnOpsMax, requestBytesMax } = session();
-  let [group, bytes] = [[] as KeyChange[], 0];
+  let [group, bytes] = [[] as Op[], 0];
   for (const one of changes) {
     const size = 2 * one.key.length + (one.value?.length ?? 0) + 64;
     if (group.length > 0 && (group.length >= txnOpsMax || bytes + size > requestBytesMax / 2)) {

@@ -62,14 +62,14 @@ export async function loadSession(): Promise<PageSession> {
   if (next.isIn) dataOwner = next;
   const last = lastSession.peek();
   const needsLogin = !next.isIn && !next.isClosed;
-  const { hasLeader: leads, voters, connectedVoters } = next;
+  const { hasLeader: leads, voters, connectedVoters, isLearner } = next;
   const isBack = isDisconnected.peek() || (isLoginNeeded.peek() && next.isIn);
   if (next.isIn) clockOffsetMs = next.nowMs - Date.now();
   batch(() => {
     isLoginNeeded.value = needsLogin;
     lastSession.value =
       needsLogin && last?.isIn === true
-        ? { ...last, hasLeader: leads, voters, connectedVoters }
+        ? { ...last, hasLeader: leads, voters, connectedVoters, isLearner }
         : next;
     contactMs.value = Date.now();
     contactError.value = undefined;

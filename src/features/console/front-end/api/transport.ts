@@ -33,6 +33,8 @@ export class CallError extends Error {
   override readonly name = 'CallError';
   readonly isWrite: boolean;
   readonly isUnreachable: boolean;
+  /** The keys that the call was about. */
+  subject = '';
 
   constructor(message: string, { isWrite = false, isUnreachable = false } = {}) {
     super(message);

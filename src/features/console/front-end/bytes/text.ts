@@ -1,6 +1,6 @@
 /** Converts keys and values to and from the text that users see and type. */
 import { fromLatin1, latin1 } from '../../../../base/bytes.ts';
-import { utf8Bytes, utf8Characters, utf8Text } from '../../../../base/utf8.ts';
+import { losslessBytes, losslessText, utf8Bytes, utf8Text } from '../../../../base/utf8.ts';
 
 /**
  * A byte string with one character per byte, so it can be compared, sliced and used as a Map key.
@@ -8,8 +8,16 @@ import { utf8Bytes, utf8Characters, utf8Text } from '../../../../base/utf8.ts';
 export type Bytes = string;
 
 const ASCII = /^[ -~\n\t]*$/;
-/** Invisible characters: controls, bidi overrides, zero-width ones, and separators except space. */
-const UNSEEN = /(?! )[\p{C}\p{Z}\p{Default_Ignorable_Code_Point}]/gu;
+/** Invisible characters that belong to ordinary text: parts of an emoji, joiners, and variants of an ideograph. */
+const SHAPING = String.raw`(?=\p{Emoji}[\p{DI}\p{EMod}])\p{RGI_Emoji}|(?<=[\p{sc=Arabic}\p{M}])[\u200c\u200d](?=\p{L})|(?<=\p{sc=Han})\p{VS}`;
+
+/** Captures the other invisible characters, and the separators, except for those that are `allowed`. */
+function unseenPattern(allowed: string): RegExp {
+  return new RegExp(String.raw`${SHAPING}|([[\p{C}\p{Z}\p{DI}]--[${allowed}]])`, 'gv');
+}
+
+/** In a key, a space that looks like U+0020 is escaped, so that different keys look different. */
+const UNSEEN = { key: unseenPattern(' \u3000'), text: unseenPattern(String.raw`\p{Zs}\n\t`) };
 
 export function bytesOf(text: string): Bytes {
   return ASCII.test(text) ? text : latin1(utf8Bytes(text));
@@ -28,22 +36,21 @@ function escaped(bytes: Bytes): string {
   return bytes.replace(/./gs, (byte) => `\\x${hexOf(byte)}`);
 }
 
-/** Escapes invisible characters, except tabs and newlines. */
-export function visible(text: string): string {
-  return text.replace(UNSEEN, (one) =>
-    one === '\n' || one === '\t' ? one : escaped(bytesOf(one)),
+function escapeUnseen(text: string, pattern: RegExp): string {
+  return text.replace(pattern, (whole, unseen?: string) =>
+    unseen === undefined ? whole : escaped(latin1(losslessBytes(unseen))),
   );
+}
+
+/** Escapes invisible characters, except spaces, tabs and newlines. */
+export function visible(text: string): string {
+  return ASCII.test(text) ? text : escapeUnseen(text, UNSEEN.text);
 }
 
 /** Escapes a key for display on one line; {@link typed} is the inverse. */
 export function shown(key: Bytes): string {
   if (/^[ -[\]-~]*$/.test(key)) return key;
-  const parts = Array.from(utf8Characters(fromLatin1(key)), (part) =>
-    typeof part === 'number'
-      ? escaped(String.fromCharCode(part))
-      : part.replaceAll('\\', '\\\\').replace(UNSEEN, (one) => escaped(bytesOf(one))),
-  );
-  return parts.join('');
+  return escapeUnseen(losslessText(fromLatin1(key)).replaceAll('\\', '\\\\'), UNSEEN.key);
 }
 
 /** Parses a key that the user typed: `\x00` is a byte, and `\\` a backslash. */
@@ -80,8 +87,11 @@ export function idText(id: bigint): string {
   return BigInt.asUintN(64, id).toString(16);
 }
 
-/** Parses a hex lease ID; undefined if it is invalid. */
-export function leaseOf(text: string): bigint | undefined {
-  const digits = /^(?:0x)?([\da-f]{1,16})$/i.exec(text.trim())?.[1];
-  return digits === undefined ? undefined : BigInt.asIntN(64, BigInt(`0x${digits}`));
+/** The lease IDs that `text` may mean: etcdctl prints them in hex, and in JSON as decimals. */
+export function leasesOf(text: string): bigint[] {
+  const hex = /^\s*(?:0x)?([\da-f]{1,16})\s*$/i.exec(text)?.[1];
+  const decimal = /^\s*(-?\d{1,19})\s*$/.exec(text)?.[1];
+  return [hex?.replace(/^/, '0x'), decimal]
+    .filter((digits) => digits !== undefined)
+    .map((digits) => BigInt.asIntN(64, BigInt(digits)));
 }

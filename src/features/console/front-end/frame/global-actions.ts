@@ -16,7 +16,7 @@ import {
 import { session } from '../api/session.ts';
 import { addAction, authAction } from '../pages/access/access-actions.tsx';
 import { newKeyAction } from '../pages/keys/edit-dialog.tsx';
-import { importAction } from '../pages/keys/import-dialog.tsx';
+import { importAction } from '../pages/keys/key-actions.tsx';
 import { grantLeaseAction } from '../pages/leases/lease-actions.tsx';
 import { maintenanceActions } from '../pages/maintenance/maintenance-actions.tsx';
 import type { Action, ActionList } from '../parts/actions.ts';

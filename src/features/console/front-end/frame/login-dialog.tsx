@@ -9,11 +9,11 @@ import { Dialog, Form } from '../parts/dialog.tsx';
 import { t } from '../texts/texts.ts';
 
 function NoLeader() {
-  const { voters, connectedVoters } = session();
+  const { voters, connectedVoters, isLearner } = session();
   const quorum = Math.floor(voters / 2) + 1;
   return (
     <Callout severity="bad" title={t.noLeaderLogin}>
-      <p>{t.votersReached(connectedVoters, voters, quorum)}</p>
+      <p>{t.votersReached(connectedVoters, voters, quorum, !isLearner)}</p>
       <ol>
         {(connectedVoters < quorum ? t.noQuorumSteps : t.electionSteps).map((step) => (
           <li>{step}</li>
@@ -29,6 +29,12 @@ export function Login() {
     await logIn(values('name'), values('password'));
     await loadSession();
   };
+  if (session().isLearner)
+    return (
+      <Dialog title={t.logIn} stays hidesPage>
+        <p>{t.learnerLogin}</p>
+      </Dialog>
+    );
   return (
     <Dialog title={t.logIn} stays hidesPage>
       <Form action={t.logIn} run={run} stays>

@@ -150,6 +150,7 @@ export function Palette() {
       <footer class="head">
         <p role="status" class="quiet">
           {isSearching ? t.searching : items.length === 0 && t.nothingFound}
+          {keys.result?.data.more === true && t.firstHits(keys.items.length)}
         </p>
         <button type="button" onClick={closeDialog}>
           {t.close}

@@ -14,7 +14,8 @@ export interface EditorOptions {
   readonly text: string;
   readonly kind: ValueKind;
   readonly label: string;
-  readonly hasFocus: boolean;
+  /** If this is defined, the editor takes the focus, with its cursor at that position. */
+  readonly cursor: number | undefined;
   readonly onText: (text: string) => void;
 }
 
@@ -50,7 +51,7 @@ function languageOf(kind: ValueKind) {
 
 export function mountEditor(
   host: HTMLElement,
-  { text, kind, label, hasFocus, onText }: EditorOptions,
+  { text, kind, label, cursor, onText }: EditorOptions,
 ): MountedEditor {
   const language = new Compartment();
   const root = host.shadowRoot ?? host.attachShadow({ mode: 'open', delegatesFocus: true });
@@ -58,6 +59,7 @@ export function mountEditor(
     root,
     parent: root,
     doc: text,
+    selection: { anchor: cursor ?? 0 },
     extensions: [
       LOOKS,
       lineNumbers(),
@@ -76,7 +78,10 @@ export function mountEditor(
       ),
     ],
   });
-  if (hasFocus) view.focus();
+  // The host delegates its focus to the scroller, which takes no input.
+  view.scrollDOM.addEventListener('focus', () => view.focus());
+  // A dialog that is still opening moves the focus once more.
+  if (cursor !== undefined) queueMicrotask(() => view.focus());
   return {
     replaceText: (next) => {
       const insert = next.replace(/\r?\n/g, view.state.lineBreak);

@@ -78,10 +78,10 @@ export function Field({
 }
 
 /** A checkbox that must be ticked before its form can be submitted. */
-export function Consent({ label }: { label: string }) {
+export function Consent({ label, name }: { label: string; name?: string }) {
   return (
     <label class="check">
-      <input type="checkbox" required /> {label}
+      <input type="checkbox" name={name} required /> {label}
     </label>
   );
 }

@@ -2,13 +2,15 @@
 import { signal } from '@preact/signals';
 import { type ComponentChildren, Fragment, type VNode } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { UserError } from '../api/calls.ts';
+import { type Job, UserError } from '../api/calls.ts';
 import { isDisconnected, reloads } from '../api/freshness.ts';
 import { session } from '../api/session.ts';
 import { t } from '../texts/texts.ts';
 import { Command } from './command.tsx';
 import { Field, type FormValues, formValues, submitted } from './controls.tsx';
+import { notifyFailure } from './notice.tsx';
 import { Failure } from './states.tsx';
+import { useUnsaved } from './use-unsaved.ts';
 
 const current = signal<VNode | null>(null);
 let opened = 0;
@@ -17,13 +19,26 @@ export function OpenDialog() {
   return <Fragment key={opened}>{current.value}</Fragment>;
 }
 
-export function openDialog(dialog: VNode): void {
-  opened++;
+let turn = new AbortController();
+
+/** Aborts when a dialog is next opened or closed. Work that ends in a dialog must stop then. */
+export function untilDialogChanges(): AbortSignal {
+  return turn.signal;
+}
+
+function show(dialog: VNode | null): void {
+  turn.abort();
+  turn = new AbortController();
   current.value = dialog;
 }
 
+export function openDialog(dialog: VNode): void {
+  opened++;
+  show(dialog);
+}
+
 export function closeDialog(): void {
-  current.value = null;
+  show(null);
 }
 
 export function Label() {
@@ -91,7 +106,7 @@ export function Dialog({
 interface FormProps {
   /** The label of the submit button. Without it, the dialog only shows information. */
   action?: string | undefined;
-  run?: (values: FormValues) => unknown;
+  run?: (values: FormValues, job: Job) => unknown;
   /** Makes the submit button red. Unless there is a `word`, Cancel gets the focus. */
   isDanger?: boolean;
   /** Must be typed to confirm. */
@@ -104,46 +119,58 @@ interface FormProps {
   children?: ComponentChildren;
 }
 
-export function Form({
-  action,
-  run,
-  isDanger = false,
-  word,
-  command,
-  stays = false,
-  buttons,
-  children,
-}: FormProps) {
-  const form = useRef<HTMLFormElement>(null);
-  const [values, setValues] = useState(() => formValues(null));
-  const [{ isBusy, error }, setState] = useState<{ isBusy: boolean; error?: unknown }>({
-    isBusy: false,
-  });
-  const readValues = (): void => {
-    if (typeof command === 'function') setValues(() => formValues(form.current));
-  };
-  useLayoutEffect(readValues, []);
-  const submit = async (submittedValues: FormValues): Promise<void> => {
-    if (isBusy || action === undefined) return;
-    const own = opened;
+interface Submission {
+  readonly isBusy: boolean;
+  readonly progress?: readonly [done: number, total: number];
+  readonly error?: unknown;
+}
+
+function useSubmission({ action, run, word, stays }: FormProps) {
+  const [state, setState] = useState<Submission>({ isBusy: false });
+  useUnsaved(state.progress !== undefined);
+  const submit = async (values: FormValues): Promise<void> => {
+    if (state.isBusy || action === undefined) return;
+    const stop = untilDialogChanges();
     setState({ isBusy: true });
     try {
-      if (word !== undefined && submittedValues('word').trim() !== word.trim())
+      if (word !== undefined && values('word').trim() !== word.trim())
         throw new UserError(t.notTheWord(word));
-      await run?.(submittedValues);
-      if (own === opened && !stays) closeDialog();
+      await run?.(values, {
+        stop,
+        onProgress: (...progress) => setState((now) => (now.isBusy ? { ...now, progress } : now)),
+      });
+      if (!stop.aborted && stays !== true) closeDialog();
       setState({ isBusy: false });
-    } catch (failure) {
-      setState({ isBusy: false, error: failure });
+    } catch (error) {
+      setState({ isBusy: false, error });
+      if (stop.aborted && error !== stop.reason) notifyFailure(error);
     }
     // Even a failed action may have changed something.
     reloads.value++;
   };
+  return { ...state, submit };
+}
+
+export function Form(props: FormProps) {
+  const { action, isDanger = false, word, command, stays = false, buttons, children } = props;
+  const form = useRef<HTMLFormElement>(null);
+  const [values, setValues] = useState(() => formValues(null));
+  const { isBusy, progress, error, submit } = useSubmission(props);
+  const readValues = (): void => {
+    if (typeof command === 'function') setValues(() => formValues(form.current));
+  };
+  useLayoutEffect(readValues, []);
   return (
     <form ref={form} onInput={readValues} onSubmit={(event) => void submit(submitted(event))}>
       {children}
       {word !== undefined && <Field label={t.typeWord(word)} name="word" autofocus />}
       <Failure error={error} />
+      {progress !== undefined && (
+        <p>
+          <progress aria-label={t.working} value={progress[0]} max={progress[1]} />{' '}
+          {t.keysDone(...progress)}
+        </p>
+      )}
       <footer>
         {!stays && (
           <button type="button" autofocus={isDanger && word === undefined} onClick={closeDialog}>

@@ -66,6 +66,7 @@ export async function chosenRevision(values: FormValues): Promise<number> {
   }
   const timeMs =
     { start: timesSinceMs, time: Date.parse(values('time')) }[how] ?? nowMs() - Number(how);
+  if (timeMs > nowMs()) throw new UserError(t.futureTime);
   const { revision } = await call('RevisionAt', { timeMs: Math.round(timeMs) });
   if (revision === 0) throw new UserError(t.timeUnknown(timesSinceMs));
   return revision;

@@ -16,6 +16,7 @@ const MEANINGS = [
   [/space exceeded/, 'noSpace'],
   [/compacted/, 'compacted'],
   [/future revision/, 'future'],
+  [/password length exceeds/, 'longPassword'],
   [/too large|larger than/, 'tooLarge'],
   [/authentication failed/, 'login'],
   [/auth token|name is empty|auth store is old/, 'loggedOut'],
@@ -54,7 +55,7 @@ export function Failure({
       </p>
       {!isOwn && (
         <p>
-          <code>{error.message}</code>
+          <code>{error.message}</code> {error instanceof CallError && error.subject}
         </p>
       )}
       {retry !== undefined && (

@@ -3,8 +3,8 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
-import { parse } from 'yaml';
-import { merged } from '../../../../../src/features/console/front-end/bytes/changes.ts';
+import { parse, stringify } from 'yaml';
+import { hasConflictMarkers } from '../../../../../src/features/console/front-end/bytes/changes.ts';
 import {
   keyFileOf,
   readKeyFile,
@@ -13,6 +13,7 @@ import {
   kubernetesObject,
   yamlOf,
 } from '../../../../../src/features/console/front-end/bytes/kubernetes.ts';
+import { merged } from '../../../../../src/features/console/front-end/bytes/merge.ts';
 import {
   below,
   holds,
@@ -23,6 +24,7 @@ import {
   shellWord,
   shown,
   typed,
+  visible,
 } from '../../../../../src/features/console/front-end/bytes/text.ts';
 import { indented } from '../../../../../src/features/console/front-end/bytes/value.ts';
 import {
@@ -93,13 +95,79 @@ describe('console: bytes', () => {
         (base, edit) => merged(base, edit, base) === edit && merged(base, base, edit) === edit,
       ),
     );
-    assert.equal(merged('a\nb\nc', 'A\nb\nc', 'a\nB\nc\nd'), 'A\nB\nc\nd');
+    assert.equal(merged('a\nb\nc', 'A\nb\nc', 'a\nb\nC\nd'), 'A\nb\nC\nd');
+    assert.ok(hasConflictMarkers(merged('a\nb', 'A\nb', 'a\nB')));
     assert.equal(merged('a\nb', 'a\nx', 'a\ny'), 'a\n<<<<<<<\nx\n=======\ny\n>>>>>>>');
   });
 
   it('a merge of JSON on one line keeps its formatting', () => {
     const json = (a: number, b: number): string => `{"a": ${a}, "s": "x,}", "o": [{"b": ${b}}]}\n`;
     assert.equal(merged(json(1, 1), json(2, 1), json(1, 3)), json(2, 3));
+  });
+
+  it('a merge that would move an edit to another item, or be invalid, is a conflict', () => {
+    const server = (host: string, enabled = true) => ({ enabled, port: 1, tls: true, host });
+    const user = (name: string, admin = false) => ({ admin, shell: 'sh', home: '/', name });
+    const cases = [
+      [[server('b')], [server('b', false)], [server('a'), server('b')]],
+      [[user('ann'), user('bob')], [user('bob')], [user('ann', true), user('bob')]],
+      [
+        [user('ann'), user('bob')],
+        [user('bob'), user('ann')],
+        [user('ann', true), user('bob')],
+      ],
+      [
+        { a: 1, b: 2, c: 3 },
+        { x: 1, a: 1, b: 2, c: 3 },
+        { a: 1, b: 2, x: 2, c: 3 },
+      ],
+      [
+        { a: 1, b: 2, c: 3 },
+        { x: 1, a: 1, b: 2, c: 3 },
+        { a: 1, b: 2, x: 1, c: 3 },
+      ],
+    ];
+    const formats = [
+      (value: unknown) => JSON.stringify(value),
+      (value: unknown) => JSON.stringify(value, undefined, '\t'),
+      (value: unknown) => stringify(value),
+      (value: unknown) => stringify(value).replaceAll('\n', '\r\n'),
+    ];
+    for (const format of formats)
+      for (const values of cases) {
+        const [base = '', a = '', b = ''] = values.map((items) => format({ items }));
+        for (const result of [merged(base, a, b), merged(base, b, a)])
+          assert.ok(hasConflictMarkers(result), result);
+      }
+    const toml = (...users: string[][]) =>
+      users.map(([name, role]) => `[[u]]\nrole=${role}\non=1\nname=${name}\n`).join('');
+    const [ann, bob] = [
+      ['ann', 'user'],
+      ['bob', 'user'],
+    ];
+    assert.ok(hasConflictMarkers(merged(toml(ann, bob), toml(['ann', 'admin'], bob), toml(bob))));
+    // Beside another conflict: keeping their side of each must give exactly their value.
+    const versions = [[user('ann'), user('bob')], [user('ann', true), user('bob')], [user('bob')]];
+    const [v0 = '', v1 = '', v2 = ''] = versions.map((users, v) => stringify({ v, x: 0, users }));
+    assert.equal(merged(v0, v1, v2).replace(/<{7}.*?={7}\n|>{7}\n/gs, ''), v2);
+    const [base, a, b, both] = [
+      [0, 0],
+      [1, 0],
+      [0, 1],
+      [1, 1],
+    ].map(([ann, bob]) => ({
+      users: [user('ann', ann === 1), user('bob', bob === 1)],
+    }));
+    for (const format of formats)
+      assert.equal(merged(format(base), format(a), format(b)), format(both));
+  });
+
+  it('ordinary text is shown as it is, and characters that only hide are escaped', () => {
+    for (const text of ['❤️', '👩‍👩‍👧', '1️⃣', '全角\u3000空格', 'می\u200cخواهم'])
+      assert.deepEqual([shown(bytesOf(text)), visible(text)], [text, text]);
+    for (const text of ['a\ufe0f', 'a\u200db', '1\ufe0f', '❤️\ufe0f', '\ufeffa'])
+      for (const result of [shown(bytesOf(text)), visible(text)]) assert.match(result, /\\x/);
+    assert.deepEqual([shown(bytesOf('\u00a0')), visible('\u00a0')], ['\\xc2\\xa0', '\u00a0']);
   });
 
   it('a key file with BOM and CRLF, or in UTF-16 -> the same bytes and leases', () => {
@@ -160,9 +228,10 @@ describe('console: bytes', () => {
       type: 0,
       kv: { key: 'k', modRevision: at + 1 },
     }));
+    feed.open([below('')]);
     feed.take({ created: true, header: { revision: 6000 }, watchId: 0n, events } as never, 5000);
     assert.deepEqual(
-      [feed.changes.length, feed.seen, feed.skipped, feed.startRevisions([''])[0]],
+      [feed.matching('').changes.length, feed.seen, feed.matching('').skipped, feed.open([])],
       [FEED_CHANGES_MAX, 7000, 950, 7001],
     );
   });
@@ -171,15 +240,36 @@ describe('console: bytes', () => {
     const feed = new Feed(0);
     const reconnect = (clusterId: bigint, revision: number) => {
       const response = { created: true, header: { clusterId, revision }, watchId: 0n, events: [] };
-      feed.startRevisions(['']);
+      feed.open([below('')]);
       const mustReopen = feed.checkRestored(response as never);
-      feed.take(response as never, 0);
-      return [mustReopen, feed.restoredAt, ...feed.startRevisions([''])];
+      if (!mustReopen) feed.take(response as never, 0);
+      return [mustReopen, feed.restoredAt, feed.open([below('')])];
     };
     assert.deepEqual(reconnect(1n, 21), [false, 0, 22]);
     assert.deepEqual(reconnect(1n, 21), [false, 0, 22]);
     assert.deepEqual(reconnect(1n, 3), [true, 3, 4]);
     assert.deepEqual(reconnect(2n, 9), [false, 9, 4]);
+  });
+
+  it('the watch feed has each event once and in order, through new ranges and filters', () => {
+    const feed = new Feed(0);
+    const take = (watchId: bigint, keys: Record<number, string>, created = false) => {
+      const events = Object.entries(keys).map(([revision, key]) => ({
+        type: 0,
+        kv: { key, modRevision: Number(revision) },
+      }));
+      feed.take({ created, header: { revision: 10 }, watchId, events } as never, 0);
+    };
+    const revisions = (text: string) => feed.matching(text).changes.map(({ revision }) => revision);
+    feed.open([below('a'), below('b')]);
+    for (const id of [0n, 1n]) take(id, {}, true);
+    assert.deepEqual(revisions('b'), []);
+    take(0n, { 11: 'a', 14: 'a' });
+    take(1n, { 12: 'b' });
+    assert.deepEqual(revisions('b'), [12]);
+    assert.equal(feed.open([below('')]), 13);
+    take(0n, { 13: 'b', 14: 'a', 15: 'c' });
+    assert.deepEqual(revisions(''), [15, 14, 13, 12, 11]);
   });
 
   it('contrast on every background is at least 4.5 for text, and 3 for borders', () => {

@@ -6,6 +6,7 @@ import { etcdctl } from '../../api/commands.ts';
 import { logIn, logOut } from '../../api/login.ts';
 import { mayAdminister, session } from '../../api/session.ts';
 import { storedToken } from '../../api/transport.ts';
+import { useLoad } from '../../api/use-load.ts';
 import { below } from '../../bytes/ranges.ts';
 import { bytesOf, typed, visible } from '../../bytes/text.ts';
 import { go } from '../../frame/route.ts';
@@ -13,7 +14,7 @@ import type { Action } from '../../parts/actions.ts';
 import { Choice, Consent, Field, type FormValues } from '../../parts/controls.tsx';
 import { ask } from '../../parts/dialog.tsx';
 import { t } from '../../texts/texts.ts';
-import { type Permission, rangeInWords } from './permissions.ts';
+import { narrowedBy, type Permission, permissionsOf, rangeInWords } from './permissions.ts';
 
 export type Holder = 'user' | 'role';
 export const itemOf = (kind: Holder, name: string): string => bytesOf(`${kind}/${name}`);
@@ -159,9 +160,25 @@ export function askToRevokeRole(name: string, role: string): void {
   });
 }
 
-function PermissionFields() {
+function permissionFrom(scope: string, keyText: string, type: string): Permission {
+  const key = typed(keyText);
+  const range = scope === 'prefix' ? below(key) : { key, rangeEnd: '' };
+  return { permType: Number(type) as Permission['permType'], ...range };
+}
+
+function narrowingText(held: readonly Permission[], granted: Permission): string | undefined {
+  const old = narrowedBy(granted, held);
+  const nameOf = ({ permType }: Permission): string =>
+    Object.values(t.permissionTypes)[permType] ?? '';
+  return old && t.narrowsAccess(nameOf(old), nameOf(granted));
+}
+
+function PermissionFields({ role }: { role: string }) {
   const [key, setKey] = useState('');
   const [scope, setScope] = useState('prefix');
+  const [type, setType] = useState('0');
+  const held = useLoad((stop) => permissionsOf(role, stop), []).result?.data ?? [];
+  const narrowing = narrowingText(held, permissionFrom(scope, key, type));
   return (
     <>
       <Choice label={t.scope} name="scope" options={t.scopes} onChoice={setScope} />
@@ -172,10 +189,16 @@ function PermissionFields() {
         required={scope !== 'prefix'}
         onInput={({ currentTarget }) => setKey(currentTarget.value)}
       />
-      <Choice label={t.permission} name="type" options={t.permissionTypes} />
+      <Choice label={t.permission} name="type" options={t.permissionTypes} onChoice={setType} />
       {scope === 'prefix' && key === '' && (
         <div class="box warn">
           <Consent label={t.grantsAllKeys} />
+        </div>
+      )}
+      {narrowing !== undefined && (
+        <div class="box warn">
+          <p>{narrowing}</p>
+          <Consent label={t.replacePermission} name="replaces" />
         </div>
       )}
     </>
@@ -193,14 +216,12 @@ export function askForPermission(name: string): void {
         ? undefined
         : etcdctl(command, [bytesOf(name), type, typed(values('key'))]);
     },
-    body: <PermissionFields />,
-    run: (values) => {
-      const key = typed(values('key'));
-      const permType = Number(values('type')) as Permission['permType'];
-      return call('RoleGrantPermission', {
-        name,
-        perm: { permType, ...(values('scope') === 'prefix' ? below(key) : { key }) },
-      });
+    body: <PermissionFields role={name} />,
+    run: async (values, { stop }) => {
+      const perm = permissionFrom(values('scope'), values('key'), values('type'));
+      const narrowing = narrowingText(await permissionsOf(name, stop), perm);
+      if (narrowing !== undefined && values('replaces') === '') throw new UserError(narrowing);
+      await call('RoleGrantPermission', { name, perm });
     },
   });
 }
@@ -221,7 +242,23 @@ export function askToRevokePermission(role: string, permission: Permission): voi
   });
 }
 
-/** Recreates root with a password: a user created without one can never get one, and could not log in. */
+/** A user that was created without a password can never get one, so such a root is recreated. */
+async function setRootPassword(password: string): Promise<void> {
+  const name = ROOT;
+  let roles: readonly string[] = [];
+  const exists = (await call('UserList', {})).users.includes(name);
+  // This also proves that the server accepts the password, before anything is deleted.
+  if (exists) await call('UserChangePassword', { name, password });
+  if (!exists || (await call('LoginMeans', { name })).isPasswordless) {
+    if (exists) {
+      ({ roles } = await call('UserGet', { name }));
+      await call('UserDelete', { name });
+    }
+    await call('UserAdd', { name, password });
+  }
+  for (const role of new Set([ROOT, ...roles])) await call('UserGrantRole', { user: name, role });
+}
+
 async function askToEnable(): Promise<void> {
   const name = ROOT;
   const others = (await call('UserList', {})).users.filter((user) => user !== name).length;
@@ -237,12 +274,7 @@ async function askToEnable(): Promise<void> {
     ),
     run: async (values) => {
       const password = passwordOf(values);
-      const exists = (await call('UserList', {})).users.includes(name);
-      const roles = exists ? (await call('UserGet', { name })).roles : [];
-      if (exists) await call('UserDelete', { name });
-      await call('UserAdd', { name, password });
-      for (const role of new Set([name, ...roles]))
-        await call('UserGrantRole', { user: name, role });
+      await setRootPassword(password);
       await call('AuthEnable', {});
       await logIn(name, password);
     },

@@ -27,6 +27,7 @@ import {
 import { mayUser, permissionsOf, rangeInWords } from './permissions.ts';
 
 const POLL_MS = 10_000;
+const CHECK_MS = 3000;
 
 /** While authentication is enabled, the server protects the root user and its role. */
 const isProtected = (name: string): boolean => name === 'root' && session().isAuthEnabled;
@@ -81,7 +82,15 @@ function Role({ role, more = [] }: { role: string; more?: ActionList }) {
 }
 
 function User({ name, allRoles }: { name: string; allRoles: readonly string[] }) {
-  const load = useLoad((stop) => call('UserGet', { name }, stop), [name], POLL_MS);
+  const load = useLoad(
+    async (stop) => ({
+      ...(await call('UserGet', { name }, stop)),
+      ...(await call('LoginMeans', { name }, stop)),
+    }),
+    [name],
+    POLL_MS,
+  );
+  const isPasswordless = load.result?.data.isPasswordless === true;
   const subject = t.userNamed(visible(name));
   const revoke = (role: string): ActionList => [
     !(isProtected(name) && role === 'root') && {
@@ -92,7 +101,7 @@ function User({ name, allRoles }: { name: string; allRoles: readonly string[] })
     },
   ];
   const more: ActionList = [
-    { label: t.changePassword, icon: KeyRound, run: () => askForPassword(name) },
+    !isPasswordless && { label: t.changePassword, icon: KeyRound, run: () => askForPassword(name) },
     !isProtected(name) && {
       label: t.deleteUser,
       icon: Trash,
@@ -118,6 +127,7 @@ function User({ name, allRoles }: { name: string; allRoles: readonly string[] })
             />
             <Menu subject={subject} of={mayAdminister() ? more : []} />
           </div>
+          {isPasswordless && <p class="quiet">{t.passwordless}</p>}
           {roles.length === 0 && <p class="box">{t.noRoles}</p>}
           {roles.map((role) => (
             <Role key={role} role={role} more={revoke(role)} />
@@ -135,6 +145,7 @@ function PermissionCheck({ users }: { users: readonly string[] }) {
       asked &&
       mayUser(asked.given('user'), Number(asked.given('right')), typed(asked.given('key'))),
     [asked],
+    CHECK_MS,
   );
   return (
     <form
@@ -159,7 +170,7 @@ function PermissionCheck({ users }: { users: readonly string[] }) {
         <button type="submit">{t.check}</button>
       </div>
       <div role="status">
-        <Loaded of={load}>
+        <Loaded of={load.error === undefined ? load : { ...load, result: undefined }}>
           {(answer) =>
             answer !== undefined && (
               <p>

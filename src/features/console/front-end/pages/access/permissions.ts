@@ -14,6 +14,18 @@ export async function permissionsOf(role: string, stop?: AbortSignal): Promise<P
   return (await call('RoleGet', { role }, stop)).perm;
 }
 
+/** A grant replaces the role's permission for the same range. Returns that, if it allows something else. */
+export function narrowedBy(
+  granted: Permission,
+  held: readonly Permission[],
+): Permission | undefined {
+  if (granted.permType === READ_WRITE) return undefined;
+  return held.find(
+    ({ key, rangeEnd, permType }) =>
+      key === granted.key && rangeEnd === granted.rangeEnd && permType !== granted.permType,
+  );
+}
+
 export function rangeInWords({ key, rangeEnd }: Permission): string {
   if (rangeEnd === '') return t.ranges.one(shown(key));
   if (rangeEnd === '\0') return key <= '\0' ? t.allKeys : t.ranges.from(shown(key));

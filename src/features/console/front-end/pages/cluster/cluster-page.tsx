@@ -1,9 +1,12 @@
 /** The cluster's health: a summary, the members, recent activity, backups and disk usage. */
+
+import { Plus } from 'lucide';
 import { call } from '../../api/calls.ts';
 import { valuesOf } from '../../api/series.ts';
-import { hasLeader, session } from '../../api/session.ts';
+import { hasLeader, mayAdminister, session } from '../../api/session.ts';
 import { useLoad } from '../../api/use-load.ts';
 import { href } from '../../frame/route.ts';
+import { Buttons } from '../../parts/menu.tsx';
 import { Loaded } from '../../parts/states.tsx';
 import { brief } from '../../texts/numbers.ts';
 import { t } from '../../texts/texts.ts';
@@ -13,6 +16,8 @@ import { MemberTable } from './member-table.tsx';
 import { SlowRequests } from './slow-requests.tsx';
 import { SpaceUsage } from './space-usage.tsx';
 import { Verdict } from './verdict.tsx';
+
+const addLearner = async () => (await import('./add-learner.tsx')).askToAddLearner();
 
 export function ClusterPage() {
   const load = useLoad((stop) => call('Members', {}, stop), [], 3000);
@@ -26,7 +31,12 @@ export function ClusterPage() {
           <>
             <Verdict cluster={cluster} isCurrent={load.error === undefined} />
             <section class="box">
-              <h2>{t.members}</h2>
+              <div class="head">
+                <h2>{t.members}</h2>
+                <Buttons
+                  of={[mayAdminister() && { label: t.learner.add, icon: Plus, run: addLearner }]}
+                />
+              </div>
               <MemberTable cluster={cluster} />
             </section>
             <EtcdComparisons cluster={cluster} />

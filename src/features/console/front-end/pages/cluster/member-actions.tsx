@@ -122,6 +122,10 @@ function showReplacement(member: ShownMember): void {
 
 export function memberActions(member: ShownMember, cluster: ClusterFacts): ActionList {
   const { id, isLearner, isConnected, facts } = member;
+  // The leader is asked with a peer request that etcd does not have.
+  const canHandOver = cluster.members.some(
+    (one) => one.id === cluster.leader && one.facts !== undefined,
+  );
   const administration: ActionList = [
     facts !== undefined && {
       label: t.defragment,
@@ -130,7 +134,8 @@ export function memberActions(member: ShownMember, cluster: ClusterFacts): Actio
     },
     isConnected &&
       !isLearner &&
-      id !== cluster.leader && {
+      id !== cluster.leader &&
+      canHandOver && {
         label: t.makeLeader,
         icon: Crown,
         run: () => askToLead(member, cluster),

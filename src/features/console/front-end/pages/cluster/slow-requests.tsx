@@ -8,6 +8,7 @@ import { t } from '../../texts/texts.ts';
 
 export function SlowRequests() {
   const load = useLoad((stop) => call('SlowRequests', {}, stop), [], 10_000);
+  const missing = load.result?.data.notAsked ?? [];
   const heads = [
     t.slow.time,
     t.member,
@@ -19,10 +20,11 @@ export function SlowRequests() {
   return (
     <section class="box">
       <h2>{t.slow.title}</h2>
+      {missing.length > 0 && <p class="box warn">{t.slow.notAsked(missing.join(', '))}</p>}
       <Loaded of={load}>
-        {({ requests }) =>
+        {({ requests, notAsked }) =>
           requests.length === 0 ? (
-            <p>{t.slow.none}</p>
+            <p>{notAsked.length === 0 ? t.slow.none : t.slow.noneAmongOthers}</p>
           ) : (
             <Table label={t.slow.title} heads={heads}>
               {requests.map(

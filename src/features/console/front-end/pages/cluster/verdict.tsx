@@ -19,7 +19,7 @@ import { quorumOf } from './quorum.ts';
 
 const SLOW_SYNC_US = 25_000;
 const FAR_BEHIND = 1000;
-const NEARLY_FULL = 0.8;
+export const NEARLY_FULL = 0.8;
 
 interface Finding {
   readonly severity: Severity;
@@ -42,7 +42,7 @@ function availability({ members, leader, spareVoters }: ClusterFacts): Finding |
   const { voters, up, synced, needed } = quorumOf(members);
   const down = members.filter(({ isConnected, isLearner }) => !isConnected && !isLearner);
   const [first] = down;
-  const detail = `${first === undefined ? '' : t.membersDown(down.map(nameOf).sort())} ${t.votersReached(up, voters, needed)}`;
+  const detail = `${first === undefined ? '' : t.membersDown(down.map(nameOf).sort())} ${t.votersReached(up, voters, needed, !session().isLearner)}`;
   const details = [detail, ...down.map(({ error }) => error)];
   // Without a leader no member counts as synced, so only the connections tell these two apart.
   if (up < needed && leader === 0n)
@@ -176,7 +176,14 @@ function memberFindings(member: ShownMember, { alarms }: ClusterFacts): (Finding
       warn(t.findings.nearlyFullOnEtcd(name, rollbackShare), reclaim()),
     behind,
     syncP99Us > SLOW_SYNC_US &&
-      warn(t.findings[isStarved ? 'starved' : 'slowDisk'](name, syncP99Us / 1000), charts),
+      warn(
+        t.findings[isStarved ? 'starved' : 'slowDisk'](name, syncP99Us / 1000).toSpliced(
+          1,
+          0,
+          t.slowSyncMeans[member.isLearner ? 'learner' : 'voter'],
+        ),
+        charts,
+      ),
   ];
 }
 

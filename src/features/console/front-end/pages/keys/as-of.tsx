@@ -2,21 +2,25 @@
 import { readBelow } from '../../api/keys.ts';
 import { session } from '../../api/session.ts';
 import { type Bytes, shown } from '../../bytes/text.ts';
-import { ask, openDialog } from '../../parts/dialog.tsx';
+import { ask, untilDialogChanges } from '../../parts/dialog.tsx';
 import { chosenRevision, MomentFields } from '../../parts/moment.tsx';
 import { t } from '../../texts/texts.ts';
-import { checkLeases, Plan, putsFor } from './change-plan.tsx';
-import { applyChanges } from './key-actions.tsx';
+import { showPlan } from './apply-changes.tsx';
+import { byKey, changesFor } from './change-plan.tsx';
 
 export async function showAsOf(prefix: Bytes, revision: number, note?: string): Promise<void> {
-  const [then, now] = await Promise.all([readBelow(prefix, revision), readBelow(prefix)]);
-  const oldKeys = new Set(then.map(({ key }) => key));
+  const stop = untilDialogChanges();
+  const [then, now] = await Promise.all([
+    readBelow(prefix, revision, stop),
+    readBelow(prefix, 0, stop),
+  ]);
+  const old = byKey(then);
   const deletes = now
-    .filter(({ key }) => !oldKeys.has(key))
-    .map((was) => ({ key: was.key, was, value: undefined, lease: 0n }));
-  const changes = [...(await checkLeases(putsFor(then, now))), ...deletes];
+    .filter(({ key }) => !old.has(key))
+    .map(({ key }) => ({ key, value: undefined, lease: 0n }));
   const title = t.asOfTitle(shown(prefix) || t.allKeys, revision);
-  openDialog(<Plan title={title} note={note} changes={changes} apply={applyChanges} />);
+  const changes = changesFor([...then, ...deletes], byKey(now));
+  await showPlan(changes, { verb: 'restored', title, note }, stop);
 }
 
 export function askAsOf(prefix: Bytes): void {
@@ -24,8 +28,9 @@ export function askAsOf(prefix: Bytes): void {
     title: t.asOf,
     action: t.compare,
     body: <MomentFields label={t.compareWith} ageMs={60_000} fallback="start" />,
-    run: async (values) => {
+    run: async (values, { stop }) => {
       const revision = await chosenRevision(values);
+      stop?.throwIfAborted();
       const oldest = session().compactRevision;
       return revision < oldest
         ? showAsOf(prefix, oldest, t.showsOldest(revision))

@@ -1,10 +1,10 @@
 /** Previews the changes of an import, a restore or an undo, and applies those that are ticked. */
 import { useState } from 'preact/hooks';
-import { endedLeases, type KeyChange, type StoredKey } from '../../api/keys.ts';
+import type { Job } from '../../api/calls.ts';
+import { type KeyChange, type StoredKey, unusableLeases } from '../../api/keys.ts';
 import { mayWrite } from '../../api/session.ts';
-import type { KeyRecord } from '../../bytes/key-file.ts';
 import { isKubernetes } from '../../bytes/kubernetes-signature.ts';
-import { idText, shown } from '../../bytes/text.ts';
+import { type Bytes, idText, shown } from '../../bytes/text.ts';
 import { Button } from '../../parts/controls.tsx';
 import { Dialog, Form } from '../../parts/dialog.tsx';
 import { Diff } from '../../parts/value-view.tsx';
@@ -15,31 +15,53 @@ export interface PlannedChange extends KeyChange {
   readonly warning?: string | undefined;
 }
 
-/** The puts that turn `present` into `wanted`. A key that has a lease keeps it. */
-export function putsFor(
-  wanted: readonly (KeyRecord & Pick<PlannedChange, 'warning'>)[],
-  present: readonly StoredKey[],
+const hasEffect = ({ was, value, lease }: KeyChange): boolean =>
+  value !== was?.value || (was !== undefined && lease !== was.lease);
+
+/** The changes that turn `present` into `wanted`. */
+export function changesFor(
+  wanted: readonly Omit<PlannedChange, 'was'>[],
+  present: ReadonlyMap<Bytes, StoredKey>,
 ): PlannedChange[] {
-  const byKey = new Map(present.map((row) => [row.key, row]));
   return wanted
-    .map(({ key, value, lease, warning }) => {
-      const was = byKey.get(key);
-      return { key, value, was, warning, lease: (was?.lease ?? 0n) || lease };
-    })
-    .filter(({ was, value }) => was?.value !== value);
+    .map(({ key, value, lease, warning }) => ({
+      key,
+      value,
+      lease,
+      warning,
+      was: present.get(key),
+    }))
+    .filter(hasEffect);
 }
 
-/** Drops leases that no longer exist, with a warning: their keys would then never expire. */
-export async function checkLeases(changes: readonly PlannedChange[]): Promise<PlannedChange[]> {
-  const puts = changes.filter(
-    ({ value, was, lease }) => value !== undefined && lease !== was?.lease,
+export const byKey = (rows: readonly StoredKey[]): Map<Bytes, StoredKey> =>
+  new Map(rows.map((row) => [row.key, row]));
+
+/** Drops the leases that cannot be used, with a warning: their keys would then never expire. */
+export async function checkLeases(
+  changes: readonly PlannedChange[],
+  stop?: AbortSignal,
+): Promise<PlannedChange[]> {
+  const attaches = ({ value, was, lease }: KeyChange): boolean =>
+    value !== undefined && lease !== was?.lease;
+  const unusable = await unusableLeases(
+    changes.filter(attaches).map(({ lease }) => lease),
+    stop,
   );
-  const ended = await endedLeases(puts.map(({ lease }) => lease));
-  return changes.map((one) =>
-    one.value !== undefined && ended.has(one.lease)
-      ? { ...one, lease: 0n, warning: t.leaseIsGone(idText(one.lease)) }
-      : one,
-  );
+  return changes
+    .map((one) => {
+      const obstacle = attaches(one) ? unusable.get(one.lease) : undefined;
+      if (obstacle === undefined) return one;
+      return { ...one, lease: 0n, warning: t.unusableLease[obstacle](idText(one.lease)) };
+    })
+    .filter(hasEffect);
+}
+
+/** What a put does to the lease of its key. */
+export function LeaseEffect({ was, value, lease }: Omit<KeyChange, 'key'>) {
+  const held = was?.lease ?? 0n;
+  if (value === undefined || (lease === 0n && held === 0n)) return null;
+  return <p>{lease === 0n ? t.losesLease(idText(held)) : t.restoresLease(idText(lease))}</p>;
 }
 
 /** Why the server would reject a change. Only a preview: the server enforces both rules. */
@@ -84,6 +106,7 @@ function Row({
         </Button>
       </div>
       {warning !== undefined && <p class="warn-text">{warning}</p>}
+      <LeaseEffect {...change} />
       {isOpen && <Diff name={key} before={was?.value} after={value} />}
     </div>
   );
@@ -93,10 +116,12 @@ interface PlanProps {
   title: string;
   note?: string | undefined;
   changes: readonly PlannedChange[];
-  apply: (changes: readonly KeyChange[]) => Promise<void>;
+  /** Whether deletions are ticked at first. */
+  ticksDeletes: boolean;
+  apply: (changes: readonly KeyChange[], job: Job) => Promise<void>;
 }
 
-export function Plan({ title, note, changes, apply }: PlanProps) {
+export function Plan({ title, note, changes, ticksDeletes, apply }: PlanProps) {
   const [{ allowed, sorted }] = useState(() => ({
     allowed: changes.filter((one) => obstacleOf(one) === undefined),
     // Warnings come first, since only the first rows are shown.
@@ -106,7 +131,11 @@ export function Plan({ title, note, changes, apply }: PlanProps) {
   }));
   const [ticked, setTicked] = useState(
     () =>
-      new Set(allowed.filter(({ value, warning }) => value !== undefined && warning === undefined)),
+      new Set(
+        allowed.filter(
+          ({ value, warning }) => (ticksDeletes || value !== undefined) && warning === undefined,
+        ),
+      ),
   );
   const [rows, setRows] = useState(100);
   const toggle = (one: PlannedChange): void =>
@@ -118,7 +147,7 @@ export function Plan({ title, note, changes, apply }: PlanProps) {
         action={ticked.size === 0 ? undefined : t.changeKeys(ticked.size)}
         isDanger
         word={deletes > 1 ? String(deletes) : undefined}
-        run={() => apply([...ticked])}
+        run={(_, job) => apply([...ticked], job)}
       >
         {note !== undefined && <p class="box warn">{note}</p>}
         <div class="head">

@@ -2,7 +2,6 @@
 import type { KeyChange } from '../../api/keys.ts';
 import { nowMs } from '../../api/session.ts';
 import type { Answered } from '../../api/wire.ts';
-import { merged } from '../../bytes/changes.ts';
 import { type Bytes, bytesOf, idText, shown, visible } from '../../bytes/text.ts';
 import { readable } from '../../bytes/value.ts';
 import { Button, Consent } from '../../parts/controls.tsx';
@@ -30,12 +29,12 @@ interface ConflictProps {
 }
 
 /** Undefined unless all three values are text. */
-function mergeOf(values: readonly (Bytes | undefined)[]): Bytes | undefined {
+function mergerOf(values: readonly (Bytes | undefined)[]): (() => Promise<Bytes>) | undefined {
   const [base, mine, theirs] = values.map((value) =>
     value === undefined ? undefined : readable(value),
   );
   if (base === undefined || mine === undefined || theirs === undefined) return undefined;
-  return bytesOf(merged(base, mine, theirs));
+  return async () => bytesOf((await import('../../bytes/merge.ts')).merged(base, mine, theirs));
 }
 
 /** The draft, based on the key's current version. */
@@ -52,7 +51,7 @@ export function Conflict(props: ConflictProps) {
   const rebased = rebase(props);
   const [before, now] = [was?.value, rebased.was?.value];
   const kind = (now === undefined && 'deleted') || (was === undefined && 'exists') || 'changed';
-  const both = mergeOf([before, value, now]);
+  const merge = mergerOf([before, value, now]);
   const author = theirs?.author;
   useUnsaved(true);
   const buttons = (
@@ -60,8 +59,8 @@ export function Conflict(props: ConflictProps) {
       <Button hasFocus act={() => edit(draft)}>
         {t.keepEditing}
       </Button>
-      {both !== undefined && (
-        <Button isMain act={() => edit({ ...rebased, value: both, isMerged: true })}>
+      {merge !== undefined && (
+        <Button isMain act={async () => edit({ ...rebased, value: await merge(), isMerged: true })}>
           {t.merge}
         </Button>
       )}
@@ -103,7 +102,7 @@ export function Conflict(props: ConflictProps) {
         </div>
         {kind === 'deleted' && hasLeaseEnded && (
           <div class="box warn">
-            <p>{t.leaseIsGone(idText(draft.lease))}</p>
+            <p>{t.unusableLease.ended(idText(draft.lease))}</p>
             <Consent label={t.withoutLease} />
           </div>
         )}

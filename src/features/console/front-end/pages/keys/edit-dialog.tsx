@@ -3,7 +3,7 @@ import { Braces, Plus } from 'lucide';
 import { useState } from 'preact/hooks';
 import { latin1 } from '../../../../../base/bytes.ts';
 import { call, UserError } from '../../api/calls.ts';
-import { change, endedLeases, type KeyChange } from '../../api/keys.ts';
+import { change, type KeyChange, unusableLeases } from '../../api/keys.ts';
 import { mayWriteBelow, session } from '../../api/session.ts';
 import { hasConflictMarkers } from '../../bytes/changes.ts';
 import { syntaxErrorIn } from '../../bytes/json-syntax.ts';
@@ -24,8 +24,8 @@ import { Editor } from '../../parts/editor.tsx';
 import { useUnsaved } from '../../parts/use-unsaved.ts';
 import { Diff } from '../../parts/value-view.tsx';
 import { t } from '../../texts/texts.ts';
+import { reportChanges } from './apply-changes.tsx';
 import { Conflict, type Draft } from './conflict-dialog.tsx';
-import { reportChanges } from './key-actions.tsx';
 
 function edit(draft: Draft): void {
   openDialog(<Edit draft={draft} />);
@@ -52,15 +52,15 @@ async function save(draft: Draft): Promise<void> {
   const { name: key, was, value, lease } = draft;
   const reverts = await change([{ key, was, value, lease }]);
   if (reverts === undefined) {
-    const [{ versions }, ended] = await Promise.all([
+    const [{ versions }, unusable] = await Promise.all([
       call('History', { key }),
-      endedLeases([lease]),
+      unusableLeases([lease]),
     ]);
     return openDialog(
       <Conflict
         draft={draft}
         theirs={versions[0]}
-        hasLeaseEnded={ended.size > 0}
+        hasLeaseEnded={unusable.get(lease) === 'ended'}
         edit={edit}
         save={save}
       />,

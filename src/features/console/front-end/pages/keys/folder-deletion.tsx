@@ -1,24 +1,24 @@
 /** Deletes a folder in one transaction, and promises an undo only if the browser can do it. */
 import { call, UserError } from '../../api/calls.ts';
 import { etcdctl, etcdutl } from '../../api/commands.ts';
-import { BULK, BY_MOD_REVISION } from '../../api/keys.ts';
+import { BULK, BY_MOD_REVISION, readBelow } from '../../api/keys.ts';
 import { mayReadAllBelow, session } from '../../api/session.ts';
 import { partsOf } from '../../bytes/ranges.ts';
 import { type Bytes, shown } from '../../bytes/text.ts';
-import { ask } from '../../parts/dialog.tsx';
+import { ask, untilDialogChanges } from '../../parts/dialog.tsx';
 import { notify, notifyChange } from '../../parts/notice.tsx';
 import { t } from '../../texts/texts.ts';
 import { showAsOf } from './as-of.tsx';
-import { SomeKeys, showKubernetesRefusal, UndoConditions } from './key-actions.tsx';
+import { countForbidden, SomeKeys, showKubernetesRefusal, UndoConditions } from './key-actions.tsx';
 
 const LESS = 2;
 /** Above this many keys, the user is notified that a scan is running. */
 const SLOW_SCAN_KEYS = 10_000;
 
-/** Resolves to the revision of the deletion. Deletes nothing if a key was written after `revision`. */
-async function deleteFolder(prefix: Bytes, revision: number): Promise<number> {
+/** Deletes nothing if a key was written after `revision`. */
+async function deleteFolder(prefix: Bytes, revision: number) {
   const ranges = partsOf(prefix, session().readable);
-  const { succeeded, header } = await call('Txn', {
+  const { succeeded, header, responses } = await call('Txn', {
     compare: ranges.map((range) => ({
       ...range,
       target: BY_MOD_REVISION,
@@ -27,8 +27,10 @@ async function deleteFolder(prefix: Bytes, revision: number): Promise<number> {
     })),
     success: ranges.map((requestDeleteRange) => ({ requestDeleteRange })),
   });
-  if (!succeeded) throw new UserError(t.changedMeanwhile(0));
-  return header?.revision ?? 0;
+  if (!succeeded) throw new UserError(t.changedMeanwhile(shown(prefix) || t.allKeys));
+  const deleted = responses.reduce((sum, one) => sum + (one.responseDeleteRange?.deleted ?? 0), 0);
+  if (deleted === 0) throw new UserError(t.deletedMeanwhile);
+  return { deleted, deletedAt: header?.revision ?? 0 };
 }
 
 function undoCommand(prefix: Bytes, revision: number): string | undefined {
@@ -39,13 +41,23 @@ function undoCommand(prefix: Bytes, revision: number): string | undefined {
 }
 
 export async function askToDeleteFolder(prefix: Bytes): Promise<void> {
-  const { rows, total } = await call('Page', { prefix });
+  const stop = untilDialogChanges();
+  const { rows, total } = await call('Page', { prefix }, stop);
   if (total > SLOW_SCAN_KEYS) notify(t.scanning(total));
-  const { revision, keys, bytes, leasedKeys, kubernetesKey } = await call('Summary', { prefix });
+  const { revision, keys, bytes, leasedKeys, kubernetesKey } = await call(
+    'Summary',
+    { prefix },
+    stop,
+  );
   if (kubernetesKey !== '') return showKubernetesRefusal(t.deleteFolder, kubernetesKey);
   if (keys === 0) throw new UserError(t.nothingToDelete);
   const canUndo = keys <= BULK.keys && bytes <= BULK.bytes;
   const hasUndoCommand = undoCommand(prefix, revision) !== undefined;
+  const mayBeForbidden = canUndo && leasedKeys > 0 && !session().isRoot;
+  const forbidden = await countForbidden(
+    mayBeForbidden ? await readBelow(prefix, 0, stop) : [],
+    stop,
+  );
   ask({
     title: t.deleteTitle(keys),
     action: t.delete,
@@ -55,7 +67,7 @@ export async function askToDeleteFolder(prefix: Bytes): Promise<void> {
       <>
         <SomeKeys keys={rows.map(({ key }) => key)} total={keys} />
         {canUndo ? (
-          <UndoConditions leasedKeys={leasedKeys} />
+          <UndoConditions leasedKeys={leasedKeys} forbidden={forbidden} />
         ) : (
           <p class="box warn">
             {t.tooLargeToUndo(BULK.keys, BULK.bytes)} {hasUndoCommand && t.undoCommandFollows}
@@ -65,8 +77,8 @@ export async function askToDeleteFolder(prefix: Bytes): Promise<void> {
     ),
     command: mayReadAllBelow(prefix) ? etcdctl('del --prefix', [prefix]) : undefined,
     run: async () => {
-      const deletedAt = await deleteFolder(prefix, revision);
-      const text = t.folderDeleted(keys, shown(prefix) || t.allKeys, deletedAt);
+      const { deleted, deletedAt } = await deleteFolder(prefix, revision);
+      const text = t.folderDeleted(deleted, shown(prefix) || t.allKeys, deletedAt - 1);
       if (canUndo) notifyChange(text, { undo: () => showAsOf(prefix, deletedAt - 1) });
       else
         notifyChange(`${text} ${hasUndoCommand ? t.undoWith : ''}`, {

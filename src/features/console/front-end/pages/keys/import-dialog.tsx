@@ -1,21 +1,17 @@
 /** Imports keys from a file, after a preview. */
-import { Upload } from 'lucide';
 import { UserError } from '../../api/calls.ts';
 import { BULK, readKeys } from '../../api/keys.ts';
-import { mayWriteBelow } from '../../api/session.ts';
 import {
   type ImportedRecord,
   KeyFileError,
   type KeyFileFault,
   readKeyFile,
 } from '../../bytes/key-file.ts';
-import type { Bytes } from '../../bytes/text.ts';
-import type { Action } from '../../parts/actions.ts';
 import { Field } from '../../parts/controls.tsx';
-import { ask, openDialog } from '../../parts/dialog.tsx';
+import { ask } from '../../parts/dialog.tsx';
 import { t } from '../../texts/texts.ts';
-import { checkLeases, Plan, putsFor } from './change-plan.tsx';
-import { applyChanges } from './key-actions.tsx';
+import { showPlan } from './apply-changes.tsx';
+import { byKey, changesFor } from './change-plan.tsx';
 
 function faultText(fault: KeyFileFault): string {
   if (fault.kind === 'syntax') return t.invalidJson(fault.line, fault.column);
@@ -42,7 +38,7 @@ async function readRecords(file: File): Promise<ImportedRecord[]> {
   }
 }
 
-function askToImport(): void {
+export function askToImport(): void {
   let file: File | undefined;
   ask({
     title: t.import,
@@ -60,17 +56,16 @@ function askToImport(): void {
         <p>{t.importMeans}</p>
       </>
     ),
-    run: async () => {
+    run: async (_, job) => {
       const records = await readRecords(file as File);
-      const wanted = records.map((record) => ({ ...record, warning: warningOf(record) }));
-      const changes = await checkLeases(
-        putsFor(wanted, await readKeys(records.map(({ key }) => key))),
-      );
-      openDialog(<Plan title={t.import} changes={changes} apply={applyChanges} />);
+      const present = byKey(await readKeys(records, job));
+      // A key that has a lease keeps it, since the file may come from another cluster.
+      const wanted = records.map((record) => ({
+        ...record,
+        lease: (present.get(record.key)?.lease ?? 0n) || record.lease,
+        warning: warningOf(record),
+      }));
+      await showPlan(changesFor(wanted, present), { verb: 'imported', title: t.import }, job.stop);
     },
   });
-}
-
-export function importAction(folder: Bytes): Action | false {
-  return mayWriteBelow(folder) && { label: t.import, icon: Upload, run: askToImport };
 }

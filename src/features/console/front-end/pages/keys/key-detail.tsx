@@ -7,8 +7,8 @@ import { useLoad } from '../../api/use-load.ts';
 import { type Bytes, idText, shown, visible } from '../../bytes/text.ts';
 import { go, href, route } from '../../frame/route.ts';
 import { moved } from '../../frame/shortcuts.ts';
-import { Button, IconButton } from '../../parts/controls.tsx';
-import { Loaded } from '../../parts/states.tsx';
+import { Button, Field, IconButton, submitted } from '../../parts/controls.tsx';
+import { Loaded, Spinner } from '../../parts/states.tsx';
 import { Diff, ValueView } from '../../parts/value-view.tsx';
 import { count, dateTime } from '../../texts/numbers.ts';
 import { t } from '../../texts/texts.ts';
@@ -111,6 +111,21 @@ function covers({ newest, versions, more }: Past, wanted: number): boolean {
   );
 }
 
+function absenceAt(revision: number): string {
+  return revision < session().compactRevision ? t.errors.compacted : t.didNotExist(revision);
+}
+
+function RevisionField({ name, folder }: KeyProps) {
+  const onSubmit = (event: Event): void =>
+    go('keys', { item: name, folder, revision: Number(submitted(event)('revision')) });
+  return (
+    <form class="bar" onSubmit={onSubmit}>
+      <Field label={t.atRevision} name="revision" type="number" min={1} max={10 ** 15 - 1} />
+      <button type="submit">{t.show}</button>
+    </form>
+  );
+}
+
 function Versions({ past: known, ...props }: KeyProps & { past: Past }) {
   const found = useAuditedChanges(known.versions);
   const past = { ...known, versions: withAuthors(known.versions, found) };
@@ -126,11 +141,16 @@ function Versions({ past: known, ...props }: KeyProps & { past: Past }) {
       </p>
     );
   const toNewest = <a href={href('keys', { item: name, folder })}>{t.toNewest}</a>;
-  if (version === undefined)
+  if (version === undefined && past.more) return <Spinner />;
+  const isFuture = revision > Math.max(session().revision, newest.revision);
+  if (version === undefined || isFuture)
     return (
-      <p>
-        {t.errors.compacted} {toNewest}
-      </p>
+      <>
+        <p>
+          {isFuture ? t.errors.future : absenceAt(revision)} {toNewest}
+        </p>
+        <RevisionField {...props} />
+      </>
     );
   const isOld = version.revision !== newest.revision;
   return (
@@ -163,6 +183,7 @@ function Versions({ past: known, ...props }: KeyProps & { past: Past }) {
       ) : (
         <Diff name={name} before={valueIn(before)} after={valueIn(version)} />
       )}
+      <RevisionField {...props} />
     </>
   );
 }

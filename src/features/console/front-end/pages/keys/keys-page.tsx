@@ -1,7 +1,7 @@
 /** The Keys page: folders, the keys in one, and one key. A narrow screen shows one pane at a time. */
 import { Download, History, KeyRound, Radio, Trash, FolderTree as TreeIcon, X } from 'lucide';
 import { useEffect, useState } from 'preact/hooks';
-import { readBelow, readKeys } from '../../api/keys.ts';
+import { readBelow, readKey } from '../../api/keys.ts';
 import { loadSession, mayWrite, mayWriteAllBelow, session } from '../../api/session.ts';
 import { foldersOf } from '../../bytes/ranges.ts';
 import { type Bytes, shown, typed } from '../../bytes/text.ts';
@@ -15,10 +15,8 @@ import { useSearch } from '../../parts/use-search.ts';
 import { t } from '../../texts/texts.ts';
 import { askAsOf } from './as-of.tsx';
 import { newKeyAction } from './edit-dialog.tsx';
-import { askToDeleteFolder } from './folder-deletion.tsx';
 import { FolderTree } from './folder-tree.tsx';
-import { importAction } from './import-dialog.tsx';
-import { askToDeleteKeys, exportKeys } from './key-actions.tsx';
+import { askToDeleteKeys, exportKeys, importAction } from './key-actions.tsx';
 import { KeyDetail } from './key-detail.tsx';
 import { KeyList } from './key-list.tsx';
 
@@ -29,6 +27,12 @@ function Hits({ folder, text }: { folder: Bytes; text: Bytes }) {
       {({ hits, more }) => (
         <div class="hits">
           <p role="status">{more ? t.firstHits(hits.length) : t.keyCount(hits.length)}</p>
+          {folder !== '' && (
+            <p class="quiet">
+              {t.searchedFolder(shown(folder))}{' '}
+              <a href={href('keys', { folder: '' })}>{t.searchAll}</a>
+            </p>
+          )}
           {hits.map(({ key, isDeleted }) => (
             <a
               class="line"
@@ -48,10 +52,12 @@ function Selectable({ folder }: { folder: Bytes }) {
   const [chosen, setChosen] = useState<readonly Bytes[]>([]);
   const toggle = (key: Bytes): void =>
     setChosen(chosen.includes(key) ? chosen.filter((one) => one !== key) : [...chosen, key]);
+  const readChosen = async () =>
+    (await Promise.all(chosen.map(readKey))).filter((row) => row !== undefined);
   const exportChosen = async (): Promise<void> =>
-    exportKeys(await readKeys(chosen), folder, (await loadSession()).revision);
+    exportKeys(await readChosen(), folder, (await loadSession()).revision);
   const deleteChosen = async (): Promise<void> =>
-    askToDeleteKeys(await readKeys(chosen), () => setChosen([]));
+    askToDeleteKeys(await readChosen(), () => setChosen([]));
   const actions: ActionList = [
     { label: t.export, icon: Download, run: exportChosen },
     chosen.every(mayWrite) && { label: t.delete, icon: Trash, isDanger: true, run: deleteChosen },
@@ -96,7 +102,7 @@ function folderActions(folder: Bytes): ActionList {
       label: t.deleteFolder,
       icon: Trash,
       isDanger: true,
-      run: () => askToDeleteFolder(folder),
+      run: async () => (await import('./folder-deletion.tsx')).askToDeleteFolder(folder),
     },
   ];
 }

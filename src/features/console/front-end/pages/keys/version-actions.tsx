@@ -1,7 +1,7 @@
 /** The actions on the version of a key that is shown. */
 import { Copy, Download, Pencil, Radio, RotateCcw, Trash } from 'lucide';
 import { fromLatin1 } from '../../../../../base/bytes.ts';
-import { endedLeases, type KeyChange } from '../../api/keys.ts';
+import { type KeyChange, unusableLeases } from '../../api/keys.ts';
 import { mayWrite } from '../../api/session.ts';
 import type { Answered } from '../../api/wire.ts';
 import { isKubernetes } from '../../bytes/kubernetes-signature.ts';
@@ -17,18 +17,20 @@ import { Buttons, Menu } from '../../parts/menu.tsx';
 import { notify } from '../../parts/notice.tsx';
 import { Diff } from '../../parts/value-view.tsx';
 import { t } from '../../texts/texts.ts';
+import { applyChanges } from './apply-changes.tsx';
+import { LeaseEffect } from './change-plan.tsx';
 import { editKey } from './edit-dialog.tsx';
-import { applyChanges, askToDeleteKeys } from './key-actions.tsx';
+import { askToDeleteKeys } from './key-actions.tsx';
 
 export type Version = Answered<'History'>['versions'][number];
 
 const EXTENSIONS = { json: 'json', yaml: 'yaml', text: 'txt', binary: 'bin', kubernetes: 'bin' };
 
-/** The key gets the version's lease if that still exists, and otherwise keeps its current one. */
+/** The key gets the version's lease if that can be used, and otherwise keeps its current one. */
 async function askToRestore(key: Bytes, was: KeyChange['was'], version: Version): Promise<void> {
   const { value, revision } = version;
-  const hasEnded = (await endedLeases([version.lease])).size > 0;
-  const lease = (hasEnded ? 0n : version.lease) || (was?.lease ?? 0n);
+  const obstacle = (await unusableLeases([version.lease])).get(version.lease);
+  const lease = obstacle === undefined ? version.lease : (was?.lease ?? 0n);
   ask({
     title: t.restoreTitle(revision),
     action: t.restore,
@@ -39,17 +41,17 @@ async function askToRestore(key: Bytes, was: KeyChange['was'], version: Version)
           <code>{shown(key)}</code>
         </p>
         <Diff name={key} before={was?.value} after={value} />
-        {lease !== 0n && <p class="box">{t.restoresLease(idText(lease))}</p>}
-        {lease === 0n && hasEnded && (
+        <LeaseEffect was={was} value={value} lease={lease} />
+        {lease === 0n && obstacle !== undefined && (
           <div class="box warn">
-            <p>{t.leaseIsGone(idText(version.lease))}</p>
+            <p>{t.unusableLease[obstacle](idText(version.lease))}</p>
             <Consent label={t.withoutLease} />
           </div>
         )}
       </>
     ),
     run: () =>
-      applyChanges([{ key, was, value, lease }]).then(() =>
+      applyChanges([{ key, was, value, lease }], { verb: 'restored' }).then(() =>
         go('keys', { ...route.value, revision: 0 }),
       ),
   });

@@ -4,14 +4,15 @@ import { call, UserError } from '../../api/calls.ts';
 import { etcdctl } from '../../api/commands.ts';
 import { readKey } from '../../api/keys.ts';
 import { mayChange } from '../../api/session.ts';
-import { idText, typed } from '../../bytes/text.ts';
+import { type Bytes, idText, typed } from '../../bytes/text.ts';
 import { go } from '../../frame/route.ts';
 import type { Action, ActionList } from '../../parts/actions.ts';
 import { Field } from '../../parts/controls.tsx';
 import { ask } from '../../parts/dialog.tsx';
 import { notifyChange } from '../../parts/notice.tsx';
 import { t } from '../../texts/texts.ts';
-import { applyChanges, SomeKeys } from '../keys/key-actions.tsx';
+import { applyChanges } from '../keys/apply-changes.tsx';
+import { SomeKeys } from '../keys/key-actions.tsx';
 
 /** etcdctl parses lease IDs as signed numbers. */
 const idArgument = (ID: bigint): string => ID.toString(16);
@@ -57,8 +58,12 @@ function askToAttach(ID: bigint): void {
   });
 }
 
-async function askToRevoke(ID: bigint): Promise<void> {
-  const { keys } = await call('LeaseTimeToLive', { ID, keys: true });
+async function keysOf(ID: bigint, stop?: AbortSignal): Promise<Bytes[]> {
+  return (await call('LeaseTimeToLive', { ID, keys: true }, stop)).keys;
+}
+
+/** A revocation cannot be guarded like a transaction, so its keys are read again just before it. */
+function askToRevoke(ID: bigint, keys: readonly Bytes[], hasGrown = false): void {
   ask({
     title: t.revokeTitle(idText(ID)),
     action: t.revokeLease,
@@ -67,11 +72,17 @@ async function askToRevoke(ID: bigint): Promise<void> {
     command: etcdctl('lease revoke', [idArgument(ID)]),
     body: (
       <>
+        {hasGrown && <p class="box warn">{t.leaseHasGrown}</p>}
         <p>{t.revokeMeans(keys.length)}</p>
         <SomeKeys keys={keys} />
       </>
     ),
-    run: () => call('LeaseRevoke', { ID }).then(() => go('leases')),
+    run: async (_, { stop }) => {
+      const [confirmed, current] = [new Set(keys), await keysOf(ID, stop)];
+      if (current.some((key) => !confirmed.has(key))) return askToRevoke(ID, current, true);
+      await call('LeaseRevoke', { ID });
+      go('leases');
+    },
   });
 }
 
@@ -84,6 +95,11 @@ export function leaseActions(ID: bigint): ActionList {
   return [
     { label: t.attach, icon: Link, run: () => askToAttach(ID) },
     { label: t.keepAlive, icon: RefreshCw, run: () => renew(ID) },
-    { label: t.revokeLease, icon: Trash, isDanger: true, run: () => askToRevoke(ID) },
+    {
+      label: t.revokeLease,
+      icon: Trash,
+      isDanger: true,
+      run: async () => askToRevoke(ID, await keysOf(ID)),
+    },
   ];
 }

@@ -5,7 +5,7 @@ import { call } from '../../api/calls.ts';
 import { isStale, tickMs } from '../../api/freshness.ts';
 import { hasLeader, mayChange, mayWrite, session } from '../../api/session.ts';
 import { useLoad } from '../../api/use-load.ts';
-import { type Bytes, idText, leaseOf, shown, typed } from '../../bytes/text.ts';
+import { type Bytes, idText, leasesOf, shown, typed } from '../../bytes/text.ts';
 import { go, href, route } from '../../frame/route.ts';
 import { Button, Field, submitted, Table } from '../../parts/controls.tsx';
 import { Buttons, Menu } from '../../parts/menu.tsx';
@@ -35,9 +35,9 @@ function ifDenied<T>(fallback: () => T): (error: Error) => T {
 
 /** `query` is a lease ID, or a key prefix. For a prefix, only its first page of keys is searched. */
 async function search(query: Bytes, stop: AbortSignal) {
-  const ID = leaseOf(query);
-  if (ID !== undefined && (await call('LeaseTimeToLive', { ID }, stop)).grantedTTL > 0)
-    return { ids: [ID], searchedKeys: 0 };
+  for (const ID of leasesOf(query))
+    if ((await call('LeaseTimeToLive', { ID }, stop)).grantedTTL > 0)
+      return { ids: [ID], searchedKeys: 0 };
   const { rows, total } = await call('Page', { prefix: query }, stop).catch(
     ifDenied(() => ({ rows: [], total: 0 })),
   );
@@ -104,6 +104,8 @@ function Row({ lease, keysShown }: { lease: ShownLease; keysShown: number }) {
 function Leases({ query }: { query: Bytes }) {
   const [offset, setOffset] = useState(0);
   const load = useLoad((stop) => readPage(query, offset, stop), [offset], 5000);
+  const lastOffset = Math.max(0, (load.result?.data.total ?? Infinity) - 1);
+  if (offset > lastOffset) setOffset(lastOffset - (lastOffset % PAGE_LEASES));
   const only =
     query === '' || load.result?.data.total !== 1 ? undefined : load.result.data.leases[0];
   return (

@@ -10,6 +10,7 @@ import type { Action } from '../../parts/actions.ts';
 import { ask } from '../../parts/dialog.tsx';
 import { downloadUrl } from '../../parts/download.ts';
 import { chosenRevision, MomentFields } from '../../parts/moment.tsx';
+import { notify } from '../../parts/notice.tsx';
 import { t } from '../../texts/texts.ts';
 import {
   type ClusterFacts,
@@ -21,8 +22,9 @@ import {
 import { isRunning, runSteps, type Step } from './steps.ts';
 
 const KEPT_MS = 3_600_000;
+const DOWNLOAD_POLL_MS = 500;
 
-/** The name of the snapshot that was downloaded last. */
+/** The name of the snapshot that was downloaded last, if that has completed. */
 export const snapshotName = signal<string | undefined>(undefined);
 
 export function leaderLast({ members, leader }: ClusterFacts): ShownMember[] {
@@ -34,22 +36,55 @@ export function leaderLast({ members, leader }: ClusterFacts): ShownMember[] {
 const defragmentable = (cluster: ClusterFacts): ShownMember[] =>
   leaderLast(cluster).filter(({ facts }) => facts !== undefined);
 
+async function sizeOf(id: bigint): Promise<number | undefined> {
+  return (await call('Members', {})).members.find((member) => member.id === id)?.facts?.size;
+}
+
+async function defragment(id: bigint): Promise<string | undefined> {
+  const before = (await sizeOf(id)) ?? Infinity;
+  await call('DefragmentMember', { id });
+  return ((await sizeOf(id)) ?? 0) < before ? undefined : t.freedNothing;
+}
+
 function defragmentSteps(cluster: ClusterFacts): Step[] {
-  return defragmentable(cluster).map(({ id }) => [id, () => call('DefragmentMember', { id })]);
+  return defragmentable(cluster).map(({ id }) => [id, () => defragment(id)]);
 }
 
-async function compact(revision: number): Promise<void> {
-  if (revision > (await loadSession()).compactRevision)
-    await call('Compact', { revision, physical: true });
+async function compact(revision: number): Promise<string | undefined> {
+  if (revision <= (await loadSession()).compactRevision) return t.freedNothing;
+  await call('Compact', { revision, physical: true });
+  return undefined;
 }
 
-/** Fails while this member is over its quota, since the next write would raise the alarm again. */
+/** Fails while a member has less than `room(quota)` bytes left, since a write would raise the alarm again. */
+function checkRoom({ members }: ClusterFacts, room: (quota: number) => number): void {
+  const full = members.flatMap((member) => {
+    const { size = 0, quota = -1 } = member.facts ?? {};
+    return quota > 0 && size + room(quota) >= quota
+      ? [t.usesOfQuota(nameOf(member), size, quota)]
+      : [];
+  });
+  if (full.length > 0) throw new UserError(`${t.stillFull(full.join('; '))} ${t.makeRoom}`);
+}
+
 async function clearNospace(): Promise<void> {
-  const own = (await call('Members', {})).members.find(({ id }) => id === session().member);
-  const { size = 0, quota = -1 } = own?.facts ?? {};
-  if (own !== undefined && quota > 0 && size >= quota)
-    throw new UserError(t.stillFull(nameOf(own), size, quota));
+  checkRoom(await call('Members', {}), () => 0);
   await disarm('NOSPACE');
+}
+
+/** Clears the alarm only if the largest request then fits, on every member that responds. */
+async function finishReclaiming(): Promise<string | undefined> {
+  const cluster = await call('Members', {});
+  const alarms = cluster.alarms.filter(({ name }) => name === 'NOSPACE');
+  checkRoom(cluster, (quota) => Math.min(session().requestBytesMax, quota / 5));
+  if (alarms.length === 0) return t.nothingToClear;
+  const unmeasured = cluster.members.filter(
+    ({ id, facts, isConnected }) =>
+      isConnected && facts === undefined && alarms.some(({ member }) => member === id),
+  );
+  if (unmeasured.length > 0) throw new UserError(t.unmeasured(unmeasured.map(nameOf).join(', ')));
+  await disarm('NOSPACE');
+  return undefined;
 }
 
 function start(steps: readonly Step[]): void {
@@ -74,8 +109,9 @@ function askToCompact(action: string, then: readonly Step[]): void {
       then.length === 0 && /^\d+$/.test(values('revision'))
         ? etcdctl('compact --physical', [values('revision')])
         : undefined,
-    run: async (values) => {
+    run: async (values, { stop }) => {
       const revision = await chosenRevision(values);
+      stop?.throwIfAborted();
       start([['compact', () => compact(revision)], ...then]);
     },
   });
@@ -83,11 +119,7 @@ function askToCompact(action: string, then: readonly Step[]): void {
 
 async function askToReclaim(): Promise<void> {
   const cluster = await call('Members', {});
-  const isFull = cluster.alarms.some(({ name }) => name === 'NOSPACE');
-  askToCompact(t.reclaim, [
-    ...defragmentSteps(cluster),
-    ...(isFull ? [['disarm', clearNospace] as const] : []),
-  ]);
+  askToCompact(t.reclaim, [...defragmentSteps(cluster), ['disarm', finishReclaiming]]);
 }
 
 async function askToDefragment(): Promise<void> {
@@ -112,10 +144,21 @@ async function askToClearNospace(): Promise<void> {
   });
 }
 
+/** The browser does not tell the page how a download ends, so the member is asked. */
 async function downloadSnapshot(): Promise<void> {
   const { ticket, fileName } = await call('Ticket', {});
+  snapshotName.value = undefined;
   downloadUrl(fileName, `snapshot?ticket=${ticket}`);
+  for (let isSent = false; !isSent; ) {
+    await new Promise((resolve) => setTimeout(resolve, DOWNLOAD_POLL_MS));
+    const state = await call('Download', { ticket }).catch((error: Error) => {
+      throw new UserError(t.snapshotUnconfirmed(fileName, error.message));
+    });
+    if (state.error !== '') throw new UserError(t.snapshotFailed(fileName, state.error));
+    ({ isSent } = state);
+  }
   snapshotName.value = fileName;
+  notify(t.snapshotSent(fileName));
 }
 
 export function maintenanceActions() {

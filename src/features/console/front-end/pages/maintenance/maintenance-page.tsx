@@ -6,22 +6,47 @@ import { shellLine } from '../../bytes/text.ts';
 import { Command } from '../../parts/command.tsx';
 import { Buttons } from '../../parts/menu.tsx';
 import { Failure, ForRoot, Loaded } from '../../parts/states.tsx';
-import { percent } from '../../texts/numbers.ts';
+import { percent, size as sizeText } from '../../texts/numbers.ts';
 import { t } from '../../texts/texts.ts';
 import { type ClusterFacts, nameOf, type ShownMember } from '../cluster/member-actions.tsx';
+import { NEARLY_FULL } from '../cluster/verdict.tsx';
 import { leaderLast, maintenanceActions, snapshotName } from './maintenance-actions.tsx';
-import { progress, runSteps, type Step } from './steps.ts';
+import { isRunning, progress, runOpenSteps, type Step } from './steps.ts';
+
+const STATE_STYLES = { pending: '', working: '', done: 'good', idle: 'warn', failed: 'bad' };
 
 function StepState({ step }: { step: Step[0] }) {
-  const { steps, done, error } = progress.value;
-  const at = steps.findIndex(([name]) => name === step);
-  if (at < 0) return null;
-  if (at !== done)
-    return <span class={at < done ? 'tag good' : 'tag'}>{at < done ? t.done : t.pending}</span>;
+  const state = [...progress.value].find(([[name]]) => name === step)?.[1];
+  if (state === undefined) return null;
   return (
-    <span class={error === undefined ? 'tag' : 'tag bad'}>
-      {error === undefined ? t.working : t.failed}
+    <span class={`tag ${STATE_STYLES[state.kind]}`}>
+      {state.kind === 'idle' ? state.text : t[state.kind]}
     </span>
+  );
+}
+
+function Failures() {
+  const retry = (): void => void (isRunning() || runOpenSteps());
+  return [...progress.value.values()].map(
+    (state) => state.kind === 'failed' && <Failure error={state.error} retry={retry} />,
+  );
+}
+
+function spaceText({ facts, error }: ShownMember): string {
+  if (facts === undefined) return t.skipped[error === '' ? 'etcd' : 'down'];
+  const { size, sizeInUse, quota } = facts;
+  return t.wouldFree(quota > 0 ? t.partOf(size, quota) : sizeText(size), size - sizeInUse);
+}
+
+function NearlyFull({ members }: ClusterFacts) {
+  const titles = members.flatMap((member) => {
+    const { size = 0, quota = -1 } = member.facts ?? {};
+    return size / quota > NEARLY_FULL ? [t.usesOfQuota(nameOf(member), size, quota)] : [];
+  });
+  return titles.length === 0 ? null : (
+    <p class="warn-text">
+      {t.nearlyFull(titles.join('; '))} {t.makeRoom}
+    </p>
   );
 }
 
@@ -38,7 +63,6 @@ function Tasks({ member, kind }: { member: ShownMember | undefined; kind: string
 }
 
 function Reclaim({ cluster, own }: { cluster: ClusterFacts; own: ShownMember | undefined }) {
-  const { steps, done, error } = progress.value;
   const { revision, compactRevision } = session();
   const actions = maintenanceActions();
   const isFull = cluster.alarms.some(({ name }) => name === 'NOSPACE');
@@ -49,7 +73,7 @@ function Reclaim({ cluster, own }: { cluster: ClusterFacts; own: ShownMember | u
         <Buttons of={[actions.reclaim]} />
       </div>
       <p class="quiet">{t.reclaimMeans}</p>
-      <Failure error={error} retry={() => void runSteps(steps, done)} />
+      <Failures />
       <ol class="steps">
         <li>
           <div>
@@ -68,11 +92,7 @@ function Reclaim({ cluster, own }: { cluster: ClusterFacts; own: ShownMember | u
             <h3>{t.defragmentation}</h3>
             {leaderLast(cluster).map((member) => (
               <p>
-                <code>{nameOf(member)}</code>{' '}
-                {member.facts === undefined
-                  ? t.skipped[member.error === '' ? 'etcd' : 'down']
-                  : t.wouldFree(member.facts.size, member.facts.size - member.facts.sizeInUse)}{' '}
-                <StepState step={member.id} />
+                <code>{nameOf(member)}</code> {spaceText(member)} <StepState step={member.id} />
                 <Tasks member={member} kind="defragmentation" />
               </p>
             ))}
@@ -85,6 +105,7 @@ function Reclaim({ cluster, own }: { cluster: ClusterFacts; own: ShownMember | u
               {t.nospaceAlarm} <StepState step="disarm" />
             </h3>
             <p class={isFull ? 'bad-text' : ''}>{isFull ? t.findings.noSpace[1] : t.noAlarm}</p>
+            <NearlyFull {...cluster} />
           </div>
           <Buttons of={[actions.disarm]} />
         </li>

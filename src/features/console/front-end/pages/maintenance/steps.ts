@@ -2,29 +2,47 @@
 import { signal } from '@preact/signals';
 import { reloads } from '../../api/freshness.ts';
 
-/** The name is `compact`, `disarm`, or the ID of a member to defragment. */
-export type Step = readonly [name: string | bigint, run: () => Promise<unknown>];
+/**
+ * The name is `compact`, `disarm`, or the ID of a member to defragment. `run` resolves to a text if
+ * the step had no effect.
+ */
+export type Step = readonly [name: string | bigint, run: () => Promise<string | undefined>];
 
-export const progress = signal<{ steps: readonly Step[]; done: number; error?: unknown }>({
-  steps: [],
-  done: 0,
-});
+export type StepState =
+  | { readonly kind: 'pending' | 'working' | 'done' }
+  | { readonly kind: 'idle'; readonly text: string }
+  | { readonly kind: 'failed'; readonly error: unknown };
+
+export const progress = signal<ReadonlyMap<Step, StepState>>(new Map());
 
 export function isRunning(): boolean {
-  const { steps, done, error } = progress.value;
-  return done < steps.length && error === undefined;
+  return [...progress.value.values()].some(({ kind }) => kind === 'working');
 }
 
 addEventListener('beforeunload', (event) => isRunning() && event.preventDefault());
 
-export async function runSteps(steps: readonly Step[], from = 0): Promise<void> {
+async function outcomeOf([, run]: Step): Promise<StepState> {
   try {
-    for (let done = from; done <= steps.length; done++) {
-      progress.value = { steps, done };
-      await steps[done]?.[1]();
-      reloads.value++;
-    }
+    const text = await run();
+    return text === undefined ? { kind: 'done' } : { kind: 'idle', text };
   } catch (error) {
-    progress.value = { ...progress.value, error };
+    return { kind: 'failed', error };
   }
+}
+
+/** Runs the steps that have not succeeded yet. One member's failure does not stop the others. */
+export async function runOpenSteps(): Promise<void> {
+  for (const [step, { kind }] of progress.value) {
+    if (kind !== 'pending' && kind !== 'failed') continue;
+    progress.value = new Map(progress.value).set(step, { kind: 'working' });
+    const outcome = await outcomeOf(step);
+    progress.value = new Map(progress.value).set(step, outcome);
+    reloads.value++;
+    if (outcome.kind === 'failed' && typeof step[0] === 'string') return;
+  }
+}
+
+export function runSteps(steps: readonly Step[]): Promise<void> {
+  progress.value = new Map(steps.map((step) => [step, { kind: 'pending' }]));
+  return runOpenSteps();
 }

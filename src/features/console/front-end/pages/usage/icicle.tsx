@@ -1,7 +1,7 @@
 /** An icicle chart: a block's width is its size, and its children are below it. */
 import { size } from '../../texts/numbers.ts';
 import { t } from '../../texts/texts.ts';
-import { linkOf, nameOf, type Row } from './usage-rows.ts';
+import { distinctNameOf, linkOf, nameOf, type Row } from './usage-rows.ts';
 
 /** A narrower block could not be clicked. The table lists it. */
 const SHARE_MIN = 0.004;
@@ -43,7 +43,7 @@ function Children({
             title={t.usage.block(nameOf(row), row.liveBytes, row.historyBytes)}
           >
             <code>
-              <bdo dir="ltr">{nameOf(row, parent.name.lastIndexOf('/') + 1)}</bdo>
+              <bdo dir="ltr">{distinctNameOf(row, children, parent.name.lastIndexOf('/') + 1)}</bdo>
             </code>
             <small>{size(bytesOf(row))}</small>
             <div class="parts">

@@ -22,6 +22,9 @@ export function useFeed({ item, folder = '', revision }: Place, isPaused: boolea
   const isWanted = !isPaused && !isIdle.value && !isLoginNeeded.value;
   const isOn = isWanted && error === undefined && !isDisconnected.value;
   const ranges = item === '' ? partsOf(folder, session().readable) : [{ key: item, rangeEnd: '' }];
+  const rangesText = JSON.stringify(ranges);
+  // After a denial, the watch continues on the ranges that are still readable.
+  useEffect(() => setError(undefined), [rangesText]);
   useEffect(() => {
     if (!isOn) return undefined;
     if (ranges.length === 0) return setError(new CallError('permission denied'));
@@ -35,9 +38,9 @@ export function useFeed({ item, folder = '', revision }: Place, isPaused: boolea
       waitMs = Math.min(2 * waitMs, RETRY_MS.longest);
     };
     const connect = (): void => {
-      const starts = feed.startRevisions(ranges.map((range) => JSON.stringify(range)));
-      const requests = ranges.map((range, at) => ({
-        createRequest: { ...range, prevKv: true, startRevision: starts[at] ?? 0 },
+      const startRevision = feed.open(ranges);
+      const requests = ranges.map((range) => ({
+        createRequest: { ...range, prevKv: true, startRevision },
       }));
       close = watch(
         requests,
@@ -64,7 +67,7 @@ export function useFeed({ item, folder = '', revision }: Place, isPaused: boolea
       clearInterval(draws);
       setConnection('reconnecting');
     };
-  }, [isOn, JSON.stringify(ranges)]);
+  }, [isOn, rangesText]);
   const state =
     (error !== undefined && 'failed') ||
     (!isWanted && 'paused') ||

@@ -78,8 +78,7 @@ function Watching({ place }: { place: Place }) {
     const timer = setInterval(() => setAnnounced(feed.seen), ANNOUNCE_MS);
     return () => clearInterval(timer);
   }, []);
-  feed.filter = typed(filter);
-  const changes = feed.changes.filter(({ key }) => key.includes(feed.filter));
+  const { changes, skipped } = feed.matching(typed(filter));
   return (
     <section class="box">
       <div class="head bar">
@@ -107,7 +106,7 @@ function Watching({ place }: { place: Place }) {
         {t.changeCount(announced)}
       </p>
       <Failure error={error} retry={retry} />
-      {feed.skipped > 0 && <p class="box warn">{t.flood(feed.skipped)}</p>}
+      {skipped > 0 && <p class="box warn">{t.flood(skipped)}</p>}
       {feed.restoredAt > 0 && <p class="box warn">{t.watchRestored(feed.restoredAt)}</p>}
       {feed.compactedTo > 0 && <p class="box warn">{t.watchGap(feed.compactedTo)}</p>}
       {state === 'connecting' && <Spinner />}

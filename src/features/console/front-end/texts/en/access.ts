@@ -37,6 +37,8 @@ export const access = {
   confirmPassword: 'Confirm password',
   passwordsDiffer: 'The passwords do not match.',
   changePassword: 'Change password',
+  passwordless:
+    'This user was created without a password, and cannot be given one. It is identified by a client certificate.',
   grantRole: 'Grant role',
   grantRoleTitle: (user: string) => `Grant a role to ${user}`,
   selectRole: 'Select a role…',
@@ -46,6 +48,9 @@ export const access = {
   grantPermission: 'Grant permission',
   grantPermissionTitle: (role: string) => `Grant a permission to role ${role}`,
   grantsAllKeys: 'An empty prefix matches all keys. Grant access to all keys.',
+  narrowsAccess: (held: string, granted: string) =>
+    `The role has “${held}” on these keys. This grant replaces that with “${granted}”, so the role loses access.`,
+  replacePermission: 'Replace the permission',
   revoke: 'Revoke',
   revokePermissionTitle: (role: string) => `Revoke this permission from role ${role}?`,
   noRoles: 'This user has no roles, and cannot read or write any key.',

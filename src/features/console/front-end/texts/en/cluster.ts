@@ -24,8 +24,8 @@ export const cluster = {
     `${names.join(', ')} ${names.length === 1 ? 'is' : 'are'} unreachable.`,
   membersUnsynced: (names: readonly string[]) =>
     `Connected, but not known to have synced recent writes: ${names.join(', ')}. Stop no other member until that is resolved.`,
-  votersReached: (up: number, voters: number, needed: number) =>
-    `This member reaches ${up} of ${some(voters, 'voting member')}, including itself. A quorum is ${needed}.`,
+  votersReached: (up: number, voters: number, needed: number, isVoter: boolean) =>
+    `This member reaches ${up} of ${some(voters, 'voting member')}${isVoter ? ', including itself' : ''}. A quorum is ${needed}.`,
   noQuorumSteps: [
     'Check another member. If it has a leader, only this member is cut off.',
     'Start the members that are down with their data directories, and check the network between the peer URLs. The cluster then recovers by itself.',
@@ -110,12 +110,16 @@ export const cluster = {
     ],
     starved: (name: string, ms: number) => [
       `${name} was paused, or lacks CPU time: WAL fsync p99 is ${millis(ms)}`,
-      'This delays writes, and can cause elections. Check the load of its host, and its CPU limit.',
+      'Check the load of its host, and its CPU limit.',
     ],
     slowDisk: (name: string, ms: number) => [
       `Slow disk on ${name}: WAL fsync p99 is ${millis(ms)}`,
-      'This delays writes, and can cause elections. Give the member a dedicated SSD.',
+      'Give the member a dedicated SSD.',
     ],
+  },
+  slowSyncMeans: {
+    voter: 'This delays writes, and can cause elections.',
+    learner: 'A learner does not vote, so writes are not delayed until it is promoted.',
   },
   seeCharts: 'View charts',
   member: 'Member',
@@ -163,6 +167,8 @@ export const cluster = {
   slow: {
     title: 'Slow requests',
     none: 'No request has been slow since the members started.',
+    noneAmongOthers: 'The other members report no slow request since they started.',
+    notAsked: (names: string) => `Not included, because they do not respond or run etcd: ${names}`,
     time: 'Time',
     client: 'Client',
     request: 'Request',
@@ -205,6 +211,16 @@ export const cluster = {
   makeLeader: 'Make leader',
   makeLeaderTitle: (name: string) => `Transfer leadership to ${name}?`,
   makeLeaderMeans: 'Writes pause briefly during the transfer.',
+  learner: {
+    add: 'Add learner',
+    means: 'A learner gets a copy of all data. It does not vote until you promote it.',
+    peerUrl: 'Peer URL',
+    needsTls: 'The other members have https peer URLs, so the learner needs one too.',
+    startTitle: (name: string) => `${name} was added. Now start it`,
+    startMeans:
+      'Run this on its host, with the quota and timeouts of the other members. It serves clients only on a private socket. Before you promote it, restart it with client URLs and their TLS flags.',
+    addTlsFlags: 'Also add the --peer-* TLS flags of the other members.',
+  },
   promote: 'Promote',
   promoteTitle: (name: string) => `Promote ${name} to a voting member?`,
   promoteMeans: 'It then counts towards the quorum, and cannot become a learner again.',
@@ -236,16 +252,29 @@ export const cluster = {
   defragmentMeans:
     'This returns the space of compacted history to the file system, one member at a time. It adds disk load while it runs.',
   defragmented: (name: string) => `Defragmented ${name}.`,
-  wouldFree: (all: number, free: number) => `${size(all)}, of which ${size(free)} is reclaimable`,
+  wouldFree: (all: string, free: number) => `${all}, of which ${size(free)} is reclaimable`,
+  freedNothing: 'Nothing freed',
   skipped: { down: 'is unreachable, and is skipped', etcd: 'runs etcd: use etcdctl defrag' },
   nospaceAlarm: 'NOSPACE alarm',
   clearNospace: 'Clear NOSPACE alarm',
   clearNospaceMeans: 'The cluster accepts writes again, until a member exceeds its quota.',
-  stillFull: (name: string, used: number, quota: number) =>
-    `The alarm was not cleared: ${name} still uses ${size(used)} of its ${size(quota)} quota. Delete keys and reclaim space, or raise --quota-backend-bytes.`,
+  usesOfQuota: (name: string, used: number, quota: number) =>
+    `${name} uses ${size(used)} of its ${size(quota)} quota`,
+  stillFull: (members: string) => `There is still no room for writes: ${members}.`,
+  nearlyFull: (members: string) => `Writes fail when a member reaches its quota, and ${members}.`,
+  makeRoom:
+    'Delete keys that the Usage page shows, and reclaim space with less history, or raise --quota-backend-bytes.',
+  unmeasured: (names: string) =>
+    `The alarm was not cleared, since the size of ${names} is unknown. Run etcdctl defrag there, and then clear the alarm.`,
+  nothingToClear: 'Not raised',
   noAlarm: 'There is no NOSPACE alarm.',
   snapshot: 'Snapshot',
   downloadSnapshot: 'Download snapshot',
+  snapshotSent: (file: string) => `The member has sent all of ${file}.`,
+  snapshotFailed: (file: string, reason: string) =>
+    `The download of ${file} failed: ${reason}. Do not use that file.`,
+  snapshotUnconfirmed: (file: string, reason: string) =>
+    `The download of ${file} may have failed, since the member did not confirm it: ${reason}. Download it again.`,
   snapshotMeans:
     'A snapshot holds this member’s keys, history, leases and users, including password hashes. Store it securely.',
   noSnapshot:

@@ -82,6 +82,8 @@ export const general = {
   loginNeedsLeader:
     'Your password was not sent, because there is no leader to accept a login. Try again when this warning is gone.',
   needsVoter: 'A learner cannot serve this page. Use the console of a voting member.',
+  learnerLogin:
+    'This member is a learner, which cannot check a password. Use the console of a voting member, or a client certificate.',
   onLearner: 'This member is a learner. To make changes, use the console of a voting member.',
   seeCluster: 'View cluster status',
   loading: 'Loading',
@@ -95,6 +97,7 @@ export const general = {
   dismiss: 'Dismiss',
   delete: 'Delete',
   undo: 'Undo',
+  continue: 'Continue',
   copy: 'Copy',
   copied: 'Copied',
   find: 'Search',
@@ -120,6 +123,7 @@ export const general = {
     compacted: 'That revision has been compacted.',
     future: 'That revision does not exist yet.',
     tooLarge: 'This exceeds the maximum request size.',
+    longPassword: 'A password can have at most 72 bytes.',
     login: 'Invalid user name or password.',
     loggedOut: 'Your session has expired. Log in, and try again.',
     majority: 'Rejected: the remaining members would have no quorum.',
@@ -135,6 +139,7 @@ export const general = {
   aTime: 'a time…',
   aRevision: 'a revision…',
   sinceStart: (ms: number) => `the earliest known time (${dateTime(ms)})`,
+  futureTime: 'That time is in the future.',
   timeUnknown: (ms: number) =>
     `This member has recorded times only since ${dateTime(ms)}. Select a later time, or a revision.`,
 };

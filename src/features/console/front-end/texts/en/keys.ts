@@ -15,6 +15,8 @@ export const keys = {
   keyCount: (n: number) => some(n, 'key'),
   firstHits: (n: number) => `Showing the first ${some(n, 'key')}. Type more to narrow the search.`,
   findInNames: 'Search keys',
+  searchedFolder: (prefix: string) => `Only ${prefix} was searched.`,
+  searchAll: 'Search all keys',
   noKeys: 'No keys under this prefix.',
   noReadableKeys: 'Your roles do not permit reading any key.',
   firstKey: 'Create a key',
@@ -55,14 +57,23 @@ export const keys = {
   authorUnknown: 'Time and author unknown',
   deletedUnknown: 'Deleted; time and author unknown',
   oldVersion: (revision: number) => `This is an older version, from revision ${count(revision)}.`,
+  didNotExist: (revision: number) => `This key did not exist at revision ${count(revision)}.`,
+  atRevision: 'At revision',
+  show: 'Show',
   toNewest: 'Show the latest',
   oldestVersion: 'No older version is kept.',
   restore: 'Restore',
   restoreTitle: (revision: number) => `Restore the value from revision ${count(revision)}?`,
   restoresLease: (lease: string) =>
     `The key will be attached to lease ${lease}, and deleted when that lease expires.`,
-  leaseIsGone: (lease: string) =>
-    `Lease ${lease} no longer exists. Without it the key never expires, so a lock or a registration would stay for ever.`,
+  losesLease: (lease: string) =>
+    `The key will be detached from lease ${lease}, and will not expire.`,
+  unusableLease: {
+    ended: (lease: string) =>
+      `Lease ${lease} no longer exists. Without it the key never expires, so a lock or a registration would stay for ever.`,
+    forbidden: (lease: string) =>
+      `Lease ${lease} has keys that you may not write, so you cannot use it. Without it the key never expires.`,
+  },
   withoutLease: 'Write the key without a lease',
   valueAsBase64: 'Value (base64)',
   noBase64: 'The value is not valid base64.',
@@ -87,21 +98,33 @@ export const keys = {
   recreate: 'Recreate',
   keysNamed: (first: string, others: number) =>
     others === 0 ? first : `${first} and ${some(others, 'other key')}`,
-  keysSaved: (keys: string) => `Updated ${keys}`,
-  keysDeleted: (keys: string) => `Deleted ${keys}`,
-  undone: (keys: string) => `Reverted ${keys}`,
-  changedMeanwhile: (n: number) =>
-    `${n === 0 ? 'Nothing was changed' : `Stopped after ${some(n, 'key')}`}: another client has written in the meantime. Review the keys, and start again.`,
+  did: {
+    created: (keys: string) => `Created ${keys}`,
+    updated: (keys: string) => `Updated ${keys}`,
+    deleted: (keys: string) => `Deleted ${keys}`,
+    imported: (keys: string) => `Imported ${keys}`,
+    restored: (keys: string) => `Restored ${keys}`,
+    reverted: (keys: string) => `Reverted ${keys}`,
+  },
+  keysDone: (done: number, total: number) => `${count(done)} of ${some(total, 'key')}`,
+  stoppedAfter: (done: number, total: number) =>
+    `Stopped after ${count(done)} of ${some(total, 'key')}. Those changes remain.`,
+  changedMeanwhile: (keys: string) =>
+    `Not applied: another client has written in the meantime, to ${keys}.`,
+  changedSince: 'Another client has changed this key in the meantime.',
+  deletedMeanwhile: 'Nothing was deleted: the keys were already gone.',
+  folderDeleted: (n: number, prefix: string, revision: number) =>
+    `Deleted ${prefix} (${some(n, 'key')}). Revision ${count(revision)} is the last that has them.`,
   deleteFolder: 'Delete folder',
   deleteTitle: (n: number) => `Delete ${some(n, 'key')}?`,
   nothingToDelete: 'There are no keys to delete.',
   scanning: (n: number) => `Checking ${some(n, 'key')}…`,
-  folderDeleted: (n: number, prefix: string, revision: number) =>
-    `Deleted ${prefix} (${some(n, 'key')}) at revision ${count(revision)}.`,
   undoable: 'This can be undone until history is compacted.',
   retention: (ms: number) => `Auto-compaction keeps ${duration(ms)}.`,
   undoNeedsLeases: (n: number) =>
     `Leases are restored only while they exist; this affects ${some(n, 'key')}.`,
+  undoLosesLeases: (n: number) =>
+    `You cannot fully undo this: you may not use the lease of ${some(n, 'key')}, which would come back without it.`,
   noUndoWhenFull:
     'This cannot be undone while the NOSPACE alarm is active, and compacting to clear it discards the deleted values.',
   tooLargeToUndo: (keys: number, bytes: number) =>
@@ -187,5 +210,7 @@ export const keys = {
   attachMeans: 'The key is deleted when the lease expires.',
   revokeLease: 'Revoke lease',
   revokeTitle: (id: string) => `Revoke lease ${id}?`,
+  leaseHasGrown:
+    'Not revoked: keys have been attached to the lease in the meantime. Confirm again.',
   revokeMeans: (n: number) => `This deletes ${some(n, 'key')}. The lease cannot be restored.`,
 };

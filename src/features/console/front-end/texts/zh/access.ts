@@ -36,6 +36,7 @@ export const access: typeof english = {
   confirmPassword: '确认密码',
   passwordsDiffer: '两次输入的密码不一致。',
   changePassword: '修改密码',
+  passwordless: '此用户创建时没有密码，也无法再设置密码。它通过客户端证书识别。',
   grantRole: '授予角色',
   grantRoleTitle: (user) => `为 ${user} 授予角色`,
   selectRole: '请选择角色…',
@@ -45,6 +46,9 @@ export const access: typeof english = {
   grantPermission: '授予权限',
   grantPermissionTitle: (role) => `为角色 ${role} 授予权限`,
   grantsAllKeys: '空前缀会匹配所有键。授予对所有键的权限。',
+  narrowsAccess: (held, granted) =>
+    `该角色对这些键已有“${held}”权限。此次授权会将其替换为“${granted}”，角色将因此失去部分权限。`,
+  replacePermission: '替换该权限',
   revoke: '撤销权限',
   revokePermissionTitle: (role) => `撤销角色 ${role} 的这项权限？`,
   noRoles: '此用户没有角色，不能读写任何键。',

@@ -20,8 +20,8 @@ export const cluster: typeof english = {
   membersDown: (names) => `无法连接 ${names.join('、')}。`,
   membersUnsynced: (names) =>
     `已连接，但无法确认已将最近的写入同步到磁盘：${names.join('、')}。问题解决之前，请勿停止其他成员。`,
-  votersReached: (up, voters, needed) =>
-    `此成员能连接到 ${voters} 个投票成员中的 ${up} 个（含自身），法定人数为 ${needed}。`,
+  votersReached: (up, voters, needed, isVoter) =>
+    `此成员能连接到 ${voters} 个投票成员中的 ${up} 个${isVoter ? '（含自身）' : ''}，法定人数为 ${needed}。`,
   noQuorumSteps: [
     '检查其他成员。如果它有领导者，则只是此成员被隔离。',
     '使用原数据目录启动已停止的成员，并检查各 peer URL 之间的网络。集群随后会自动恢复。',
@@ -97,12 +97,16 @@ export const cluster: typeof english = {
     noBackup: (name) => [`${name} 上的备份失败`, '最近的写入可能无法恢复。'],
     starved: (name, ms) => [
       `${name} 曾被暂停或 CPU 时间不足：WAL fsync p99 为 ${millis(ms)}`,
-      '写入会因此变慢，还可能引发选举。请检查其主机的负载和 CPU 限额。',
+      '请检查其主机的负载和 CPU 限额。',
     ],
     slowDisk: (name, ms) => [
       `${name} 的磁盘较慢：WAL fsync p99 为 ${millis(ms)}`,
-      '写入会因此变慢，还可能引发选举。请为该成员配备独立的 SSD。',
+      '请为该成员配备独立的 SSD。',
     ],
+  },
+  slowSyncMeans: {
+    voter: '写入会因此变慢，还可能引发选举。',
+    learner: 'learner 不参与投票，因此在提升之前不会拖慢写入。',
   },
   seeCharts: '查看图表',
   member: '成员',
@@ -150,6 +154,8 @@ export const cluster: typeof english = {
   slow: {
     title: '慢请求',
     none: '成员启动以来没有慢请求。',
+    noneAmongOthers: '其他成员启动以来没有慢请求。',
+    notAsked: (names) => `以下成员无响应或运行的是 etcd，未包含在内：${names}`,
     time: '时间',
     client: '客户端',
     request: '请求',
@@ -186,6 +192,16 @@ export const cluster: typeof english = {
   makeLeader: '设为领导者',
   makeLeaderTitle: (name) => `将领导权转移给 ${name}？`,
   makeLeaderMeans: '转移期间写入会短暂停顿。',
+  learner: {
+    add: '添加 learner',
+    means: 'learner 会获得全部数据的副本，提升之前不参与投票。',
+    peerUrl: 'Peer URL',
+    needsTls: '其他成员使用 https 的 peer URL，learner 也必须使用。',
+    startTitle: (name) => `已添加 ${name}，请启动它`,
+    startMeans:
+      '请在其主机上运行此命令，并使用与其他成员相同的配额和超时。它只在私有套接字上为客户端提供服务。提升之前，请加上客户端 URL 及其 TLS 参数后重启。',
+    addTlsFlags: '还需加上其他成员的 --peer-* TLS 参数。',
+  },
   promote: '提升为投票成员',
   promoteTitle: (name) => `将 ${name} 提升为投票成员？`,
   promoteMeans: '提升后它将计入法定人数，且无法再变回学习者。',
@@ -213,16 +229,26 @@ export const cluster: typeof english = {
   defragmentTitle: (name) => `整理 ${name} 的碎片？`,
   defragmentMeans: '此操作逐个成员地把已压缩历史占用的空间归还给文件系统，运行期间会增加磁盘负载。',
   defragmented: (name) => `已整理 ${name} 的碎片。`,
-  wouldFree: (all, free) => `共 ${size(all)}，可回收 ${size(free)}`,
+  wouldFree: (all, free) => `${all}，可回收 ${size(free)}`,
+  freedNothing: '未释放空间',
   skipped: { down: '无法连接，将被跳过', etcd: '运行的是 etcd，请使用 etcdctl defrag' },
   nospaceAlarm: 'NOSPACE 告警',
   clearNospace: '解除 NOSPACE 告警',
   clearNospaceMeans: '集群将重新接受写入，直到有成员再次超出配额。',
-  stillFull: (name, used, quota) =>
-    `告警未解除：${name} 仍占用 ${size(used)}，配额为 ${size(quota)}。请删除键后回收空间，或调大 --quota-backend-bytes。`,
+  usesOfQuota: (name, used, quota) => `${name} 占用 ${size(used)}，配额为 ${size(quota)}`,
+  stillFull: (members) => `仍然没有写入空间：${members}。`,
+  nearlyFull: (members) => `任一成员达到配额后写入就会失败，而 ${members}。`,
+  makeRoom: '请参照用量页面删除键，并在回收空间时保留更少的历史，或调大 --quota-backend-bytes。',
+  unmeasured: (names) =>
+    `告警未解除：${names} 的大小未知。请对其运行 etcdctl defrag，然后解除告警。`,
+  nothingToClear: '未触发',
   noAlarm: '没有 NOSPACE 告警。',
   snapshot: '快照',
   downloadSnapshot: '下载快照',
+  snapshotSent: (file) => `成员已发送完整的 ${file}。`,
+  snapshotFailed: (file, reason) => `${file} 下载失败：${reason}。请勿使用该文件。`,
+  snapshotUnconfirmed: (file, reason) =>
+    `${file} 可能下载失败，成员未予确认：${reason}。请重新下载。`,
   snapshotMeans: '快照包含此成员的所有键、历史、租约和用户（含密码哈希），请妥善保管。',
   noSnapshot:
     '快照包含密码哈希，因此认证未开启时，只读控制台或已开启 v2 认证的集群不提供快照。请使用 etcdctl snapshot save；已开启 v2 认证时请使用持续备份。',

@@ -77,6 +77,7 @@ export const general: typeof english = {
   noLeaderLogin: '没有领导者：无法登录和写入',
   loginNeedsLeader: '当前没有领导者，无法登录，密码未发送。请在警告消失后重试。',
   needsVoter: '学习者无法提供此页面，请使用投票成员的控制台。',
+  learnerLogin: '此成员是 learner，无法验证密码。请使用投票成员的控制台，或使用客户端证书。',
   onLearner: '此成员是学习者。如需修改，请使用投票成员的控制台。',
   seeCluster: '查看集群状态',
   loading: '正在加载',
@@ -90,6 +91,7 @@ export const general: typeof english = {
   dismiss: '关闭提示',
   delete: '删除',
   undo: '撤销',
+  continue: '继续',
   copy: '复制',
   copied: '已复制',
   find: '搜索',
@@ -115,6 +117,7 @@ export const general: typeof english = {
     compacted: '该修订版本已被压缩。',
     future: '该修订版本尚不存在。',
     tooLarge: '内容超过了单个请求的大小上限。',
+    longPassword: '密码最多 72 字节。',
     login: '用户名或密码错误。',
     loggedOut: '登录已过期。请登录后重试。',
     majority: '已拒绝：剩余成员不足法定人数。',
@@ -130,6 +133,7 @@ export const general: typeof english = {
   aTime: '指定时间…',
   aRevision: '指定修订版本…',
   sinceStart: (ms) => `已知的最早时间（${dateTime(ms)}）`,
+  futureTime: '该时间尚未到来。',
   timeUnknown: (ms) =>
     `此成员只记录了 ${dateTime(ms)} 以来的时间。请选择较晚的时间或指定修订版本。`,
 };

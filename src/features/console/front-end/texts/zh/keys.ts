@@ -14,6 +14,8 @@ export const keys: typeof english = {
   keyCount: (n) => `${count(n)} 个键`,
   firstHits: (n) => `仅显示前 ${count(n)} 个键，请输入更多内容以缩小范围。`,
   findInNames: '搜索键',
+  searchedFolder: (prefix) => `仅搜索了 ${prefix}。`,
+  searchAll: '搜索所有键',
   noKeys: '此前缀下没有键。',
   noReadableKeys: '你的角色没有读取任何键的权限。',
   firstKey: '创建键',
@@ -52,13 +54,20 @@ export const keys: typeof english = {
   authorUnknown: '时间和作者未知',
   deletedUnknown: '已删除；时间和作者未知',
   oldVersion: (revision) => `这是修订版本 ${count(revision)} 时的旧值。`,
+  didNotExist: (revision) => `此键在修订版本 ${count(revision)} 时不存在。`,
+  atRevision: '指定修订版本',
+  show: '显示',
   toNewest: '查看最新版本',
   oldestVersion: '没有保留较早的版本。',
   restore: '恢复',
   restoreTitle: (revision) => `恢复为修订版本 ${count(revision)} 的值？`,
   restoresLease: (lease) => `该键将绑定到租约 ${lease}，并在租约过期时被删除。`,
-  leaseIsGone: (lease) =>
-    `租约 ${lease} 已不存在。没有租约的键永不过期，锁或服务注册信息会一直保留。`,
+  losesLease: (lease) => `该键将与租约 ${lease} 解除绑定，不再过期。`,
+  unusableLease: {
+    ended: (lease) => `租约 ${lease} 已不存在。没有租约，该键永不过期，锁或注册信息会一直保留。`,
+    forbidden: (lease) =>
+      `租约 ${lease} 含有你无权写入的键，因此你无法使用它。没有租约，该键永不过期。`,
+  },
   withoutLease: '写入不带租约的键',
   valueAsBase64: '值（base64）',
   noBase64: '这不是有效的 base64。',
@@ -81,20 +90,31 @@ export const keys: typeof english = {
   overwrite: '覆盖',
   recreate: '重新创建',
   keysNamed: (first, others) => (others === 0 ? first : `${first} 及另外 ${count(others)} 个键`),
-  keysSaved: (keys) => `已更新 ${keys}`,
-  keysDeleted: (keys) => `已删除 ${keys}`,
-  undone: (keys) => `已撤销对 ${keys} 的更改`,
-  changedMeanwhile: (n) =>
-    `${n === 0 ? '未做任何更改' : `更改 ${count(n)} 个键后已停止`}：期间有其他客户端写入。请重新查看后再操作。`,
+  did: {
+    created: (keys) => `已创建 ${keys}`,
+    updated: (keys) => `已更新 ${keys}`,
+    deleted: (keys) => `已删除 ${keys}`,
+    imported: (keys) => `已导入 ${keys}`,
+    restored: (keys) => `已恢复 ${keys}`,
+    reverted: (keys) => `已撤销对 ${keys} 的更改`,
+  },
+  keysDone: (done, total) => `${count(done)} / ${count(total)} 个键`,
+  stoppedAfter: (done, total) =>
+    `已停止：${count(total)} 个键中已更改 ${count(done)} 个，这些更改会保留。`,
+  changedMeanwhile: (keys) => `未应用：期间有其他客户端写入了 ${keys}。`,
+  changedSince: '期间有其他客户端更改了此键。',
+  deletedMeanwhile: '未删除任何键：这些键已不存在。',
+  folderDeleted: (n, prefix, revision) =>
+    `已删除 ${prefix}（${count(n)} 个键）。最后包含这些键的是修订版本 ${count(revision)}。`,
   deleteFolder: '删除文件夹',
   deleteTitle: (n) => `删除 ${count(n)} 个键？`,
   nothingToDelete: '没有可删除的键。',
   scanning: (n) => `正在检查 ${count(n)} 个键…`,
-  folderDeleted: (n, prefix, revision) =>
-    `已删除 ${prefix}（${count(n)} 个键），修订版本 ${count(revision)}。`,
   undoable: '在历史被压缩之前可以撤销。',
   retention: (ms) => `自动压缩保留 ${duration(ms)}的历史。`,
   undoNeedsLeases: (n) => `其中 ${count(n)} 个键带有租约，只有租约仍然存在时才能连同租约恢复。`,
+  undoLosesLeases: (n) =>
+    `你无法完全撤销此操作：有 ${count(n)} 个键的租约你无权使用，恢复后将不带租约。`,
   noUndoWhenFull: 'NOSPACE 告警期间无法撤销；为解除告警而压缩历史后，被删除的值将永久丢失。',
   tooLargeToUndo: (keys, bytes) =>
     `控制台无法撤销此操作：上限为 ${count(keys)} 个键、${size(bytes)}。`,
@@ -172,5 +192,6 @@ export const keys: typeof english = {
   attachMeans: '租约过期时，该键将被删除。',
   revokeLease: '撤销租约',
   revokeTitle: (id) => `撤销租约 ${id}？`,
+  leaseHasGrown: '未撤销：期间有键绑定到了该租约。请重新确认。',
   revokeMeans: (n) => `这将删除 ${count(n)} 个键，且租约无法恢复。`,
 };
