@@ -23,7 +23,8 @@ function fillScattered(harness: StoreHarness): void {
 /** A store whose values are all in its cache, or else all on the disk. */
 async function filled(t: TestContext, isCached: boolean) {
   const harness = await StoreHarness.open({
-    valueBytesMax: isCached ? 2 * KEYS * VALUE.length : VALUE_BYTES_TINY,
+    // Long values fill only a quarter of a cache that is at its lowest limit.
+    valueBytesMax: isCached ? 5 * KEYS * VALUE.length : VALUE_BYTES_TINY,
     buffer: { backendBatchLimit: 10_000, batchBytesMax: 1 << 30, keptBytesMax: 0 },
   });
   t.after(() => harness.close());
