@@ -1,6 +1,8 @@
 /** Base64 decoding that accepts and rejects the same input as Go's decoder. */
 
-const DIGITS = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/';
+import { decodeBase64 } from './built-ins.ts';
+import { fromLatin1 } from './bytes.ts';
+
 const DIGITS_RUN = /^[A-Za-z0-9+/]*/;
 
 /**
@@ -9,21 +11,8 @@ const DIGITS_RUN = /^[A-Za-z0-9+/]*/;
  */
 export function fromBase64(text: string): Uint8Array | undefined {
   const digits = text.replace(/[\r\n]/g, '');
-  if (digits.length % 4 !== 0) return undefined;
-  const padding = digits.endsWith('==') ? 2 : digits.endsWith('=') ? 1 : 0;
-  const bytes = new Uint8Array((digits.length / 4) * 3 - padding);
-  let group = 0;
-  let at = 0;
-  for (let i = 0; i < digits.length; i++) {
-    const isPadding = i >= digits.length - padding;
-    const value = isPadding ? 0 : DIGITS.indexOf(digits.charAt(i));
-    if (value < 0) return undefined;
-    group = (group << 6) | value;
-    if (i % 4 !== 3) continue;
-    for (const shift of [16, 8, 0]) if (at < bytes.length) bytes[at++] = group >> shift;
-    group = 0;
-  }
-  return bytes;
+  const isValid = digits.length % 4 === 0 && badBase64At(digits) < 0;
+  return isValid ? fromLatin1(decodeBase64(digits)) : undefined;
 }
 
 /**

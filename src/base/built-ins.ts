@@ -15,6 +15,7 @@ export interface Encoder {
 
 declare const TextDecoder: new (encoding: string, options: { ignoreBOM: boolean }) => Decoder;
 declare const TextEncoder: new () => Encoder;
+declare const atob: (base64: string) => string;
 
 /** A leading byte order mark is data, and must not be removed. */
 const KEEP_BOM = { ignoreBOM: true };
@@ -27,3 +28,8 @@ export const utf16Decoder: Decoder = new TextDecoder(
   IS_LITTLE_ENDIAN ? 'utf-16le' : 'utf-16be',
   KEEP_BOM,
 );
+
+/** One character for each byte. Throws for invalid base64, but accepts spaces and missing padding. */
+export function decodeBase64(text: string): string {
+  return atob(text);
+}

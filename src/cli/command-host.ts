@@ -2,6 +2,7 @@
 
 import { readFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
+import { setTimeout as delay } from 'node:timers/promises';
 import type { MemoryPlan } from '../member/config/memory-plan.ts';
 import { withoutUrlPasswords } from '../member/config/secrets.ts';
 import { findDefaultHost } from '../server/platform/dns/default-host.ts';
@@ -66,7 +67,7 @@ export function processHost(): CommandHost {
     hasTerminal: process.stderr.isTTY === true,
     stopSignal,
     onHangup: (listener) => process.on('SIGHUP', listener),
-    sleep: (ms) => new Promise((resolve) => setTimeout(resolve, ms)),
+    sleep: (ms) => delay(ms),
     notify,
     onCrash: (report) => {
       process.on('uncaughtException', (error) => {

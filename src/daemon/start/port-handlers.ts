@@ -1,8 +1,8 @@
 /** Builds the request handlers of the client, metrics and peer ports. */
 import { peerServerVersion } from '../../member/cluster/versions.ts';
 import type { Member } from '../../member/runtime/member.ts';
+import { clientHttpServer } from '../../server/http/client-http.ts';
 import { HttpAccess } from '../../server/http/http-access.ts';
-import { clientHttpServer } from '../../server/http/http-server.ts';
 import { JsonGateway } from '../../server/http/json/json-gateway.ts';
 import { monitoringHandler } from '../../server/http/monitoring-routes.ts';
 import type { VersionView } from '../../server/http/responses.ts';

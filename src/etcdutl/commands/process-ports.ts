@@ -1,4 +1,5 @@
 import { createInterface } from 'node:readline';
+import { setTimeout as delay, setImmediate as nextTurn } from 'node:timers/promises';
 import { isatty } from 'node:tty';
 import { dnsResolver } from '../../server/platform/dns/dns-resolver.ts';
 import { linuxFileLocks } from '../../server/platform/files/linux-file-locks.ts';
@@ -27,8 +28,8 @@ export function processPorts(): OfflinePorts {
       const { PackedBackend } = await import('../../server/disk-backend/rows/packed-backend.ts');
       return PackedBackend.open(directory, mode);
     },
-    yieldTurn: () => new Promise((resolve) => setImmediate(resolve)),
-    pause: (ms) => new Promise((resolve) => setTimeout(resolve, ms)),
+    yieldTurn: () => nextTurn(),
+    pause: (ms) => delay(ms),
     confirm: isatty(0) && isatty(2) ? confirm : undefined,
     sha256InThread,
     names: dnsResolver,

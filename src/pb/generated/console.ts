@@ -2001,17 +2001,12 @@ export function writeTask(m: Task, w: Writer): void {
 
 /** etcdts.MemberFacts. */
 export interface MemberFacts {
-  /** The compatible etcd release, which the consoles of 0.6.0 and earlier show. */
-  version: string;
   size: number;
   sizeInUse: number;
   quota: number;
   applied: number;
   syncP99Us: number;
   tasks: Task[];
-  isRepairing: boolean;
-  isBackupFailing: boolean;
-  backupError: string;
   /** Why the member redirects its clients: `cut-off`, `lagging` or `disk`. Empty if it does not. */
   redirectReason: string;
   /** The estimated database size on etcd; 0 outside a trial period. */
@@ -2022,7 +2017,7 @@ export interface MemberFacts {
   isDiverged: boolean;
   /** The members whose state differs from this member's. */
   differing: bigint[];
-  /** The version of etcd-ts. Up to 0.6.0, members send neither this nor the following fields. */
+  /** The version of etcd-ts. */
   productVersion: string;
   /** The last index that is synced to the WAL. */
   synced: number;
@@ -2037,16 +2032,12 @@ export interface MemberFacts {
 export const MemberFacts: MessageCodec<MemberFacts> = {
   typeName: 'etcdts.MemberFacts',
   fields: [
-    { protoName: 'version', name: 'version', number: 1, kind: 'string', presence: 'implicit' },
     { protoName: 'size', name: 'size', number: 2, kind: 'int64', presence: 'implicit', counter: true },
     { protoName: 'size_in_use', name: 'sizeInUse', number: 3, kind: 'int64', presence: 'implicit', counter: true },
     { protoName: 'quota', name: 'quota', number: 4, kind: 'int64', presence: 'implicit', counter: true },
     { protoName: 'applied', name: 'applied', number: 5, kind: 'int64', presence: 'implicit', counter: true },
     { protoName: 'sync_p99_us', name: 'syncP99Us', number: 6, kind: 'int64', presence: 'implicit', counter: true },
     { protoName: 'tasks', name: 'tasks', number: 7, kind: 'message', presence: 'repeated', message: () => Task },
-    { protoName: 'is_repairing', name: 'isRepairing', number: 8, kind: 'bool', presence: 'implicit' },
-    { protoName: 'is_backup_failing', name: 'isBackupFailing', number: 9, kind: 'bool', presence: 'implicit' },
-    { protoName: 'backup_error', name: 'backupError', number: 10, kind: 'string', presence: 'implicit' },
     { protoName: 'redirect_reason', name: 'redirectReason', number: 11, kind: 'string', presence: 'implicit' },
     { protoName: 'rollback_size', name: 'rollbackSize', number: 12, kind: 'int64', presence: 'implicit', counter: true },
     { protoName: 'expiring', name: 'expiring', number: 13, kind: 'message', presence: 'repeated', message: () => Certificate },
@@ -2059,7 +2050,7 @@ export const MemberFacts: MessageCodec<MemberFacts> = {
     { protoName: 'is_starved', name: 'isStarved', number: 20, kind: 'bool', presence: 'implicit' },
     { protoName: 'comparison', name: 'comparison', number: 21, kind: 'message', presence: 'optional', message: () => EtcdComparison },
   ],
-  create: (given = {}) => ({ version: given.version ?? '', size: given.size ?? 0, sizeInUse: given.sizeInUse ?? 0, quota: given.quota ?? 0, applied: given.applied ?? 0, syncP99Us: given.syncP99Us ?? 0, tasks: given.tasks ?? [], isRepairing: given.isRepairing ?? false, isBackupFailing: given.isBackupFailing ?? false, backupError: given.backupError ?? '', redirectReason: given.redirectReason ?? '', rollbackSize: given.rollbackSize ?? 0, expiring: given.expiring ?? [], isDiverged: given.isDiverged ?? false, differing: given.differing ?? [], productVersion: given.productVersion ?? '', synced: given.synced ?? 0, conditions: given.conditions ?? [], leaderPriority: given.leaderPriority ?? 0, isStarved: given.isStarved ?? false, comparison: given.comparison }),
+  create: (given = {}) => ({ size: given.size ?? 0, sizeInUse: given.sizeInUse ?? 0, quota: given.quota ?? 0, applied: given.applied ?? 0, syncP99Us: given.syncP99Us ?? 0, tasks: given.tasks ?? [], redirectReason: given.redirectReason ?? '', rollbackSize: given.rollbackSize ?? 0, expiring: given.expiring ?? [], isDiverged: given.isDiverged ?? false, differing: given.differing ?? [], productVersion: given.productVersion ?? '', synced: given.synced ?? 0, conditions: given.conditions ?? [], leaderPriority: given.leaderPriority ?? 0, isStarved: given.isStarved ?? false, comparison: given.comparison }),
   decode: (bytes) => MemberFacts.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newMemberFacts();
@@ -2075,19 +2066,15 @@ export const MemberFacts: MessageCodec<MemberFacts> = {
 };
 
 export function newMemberFacts(): MemberFacts {
-  return { version: '', size: 0, sizeInUse: 0, quota: 0, applied: 0, syncP99Us: 0, tasks: [], isRepairing: false, isBackupFailing: false, backupError: '', redirectReason: '', rollbackSize: 0, expiring: [], isDiverged: false, differing: [], productVersion: '', synced: 0, conditions: [], leaderPriority: 0, isStarved: false, comparison: undefined };
+  return { size: 0, sizeInUse: 0, quota: 0, applied: 0, syncP99Us: 0, tasks: [], redirectReason: '', rollbackSize: 0, expiring: [], isDiverged: false, differing: [], productVersion: '', synced: 0, conditions: [], leaderPriority: 0, isStarved: false, comparison: undefined };
 }
 
-const MemberFacts_NUMBERS: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21];
+const MemberFacts_NUMBERS: readonly number[] = [2, 3, 4, 5, 6, 7, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21];
 
 export function mergeMemberFacts(m: MemberFacts, r: Reader): void {
   while (!r.done) {
     const tag = r.tag();
     switch (tag) {
-      case 10: {
-        m.version = r.string();
-        break;
-      }
       case 16: {
         m.size = r.int64Counter();
         break;
@@ -2114,18 +2101,6 @@ export function mergeMemberFacts(m: MemberFacts, r: Reader): void {
         mergeTask(item, r);
         r.leave(outer);
         m.tasks.push(item);
-        break;
-      }
-      case 64: {
-        m.isRepairing = r.bool();
-        break;
-      }
-      case 72: {
-        m.isBackupFailing = r.bool();
-        break;
-      }
-      case 82: {
-        m.backupError = r.string();
         break;
       }
       case 90: {
@@ -2250,18 +2225,6 @@ export function writeMemberFacts(m: MemberFacts, w: Writer): void {
     w.string(m.redirectReason);
     w.tag(90);
   }
-  if (m.backupError !== '') {
-    w.string(m.backupError);
-    w.tag(82);
-  }
-  if (m.isBackupFailing) {
-    w.bool(m.isBackupFailing);
-    w.tag(72);
-  }
-  if (m.isRepairing) {
-    w.bool(m.isRepairing);
-    w.tag(64);
-  }
   for (let i = m.tasks.length - 1; i >= 0; i--) {
     const mark = w.length;
     writeTask(m.tasks[i] as Task, w);
@@ -2287,10 +2250,6 @@ export function writeMemberFacts(m: MemberFacts, w: Writer): void {
   if (m.size !== 0) {
     w.int64Counter(m.size);
     w.tag(16);
-  }
-  if (m.version !== '') {
-    w.string(m.version);
-    w.tag(10);
   }
 }
 

@@ -1,5 +1,6 @@
 /** Finds the members of a new cluster through the discovery service that is configured. */
 
+import { setTimeout as delay } from 'node:timers/promises';
 import type { Logger } from '../../base/ports/logger.ts';
 import type { DiscoveryConfig, V3DiscoveryConfig } from '../../member/config/discovery-config.ts';
 import type { Registration } from '../../member/data-dir/bootstrap-plan.ts';
@@ -51,7 +52,7 @@ async function withRegistry<T>(
     config.api === 'v2'
       ? new V2Registry(new URL(config.token))
       : await etcdRegistry(config, logger);
-  const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
+  const pause = (ms: number): Promise<void> => delay(ms);
   try {
     return await use(registry, { logger, pause });
   } finally {

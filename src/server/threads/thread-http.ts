@@ -11,7 +11,7 @@ import {
 } from 'node:http';
 import type { Socket } from 'node:net';
 import { type Duplex, pipeline } from 'node:stream';
-import { type ApiPorts, apiHttpServer } from '../http/http-server.ts';
+import { type ApiPorts, apiHttpServer } from '../http/client-http.ts';
 import { type ConnectionOrigin, originOf } from '../net/connection-origin.ts';
 import { readFirst } from '../net/first-bytes.ts';
 import { HTTP_HEADER_BYTES_MAX, tunnel } from '../net/http-server.ts';

@@ -22,7 +22,7 @@ export const NO_SERVICES: PeerServices = {
     timeToLive: unavailable,
     visitKeys: (keys, visit) => Promise.resolve([...keys].forEach(visit)),
   },
-  respond: (rpc) => (rpc === 'wait-ms' ? '0' : undefined),
+  respond: () => undefined,
   isStalled: () => false,
   isLearner: () => false,
   votersHash: async () => undefined,

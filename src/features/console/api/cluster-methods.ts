@@ -28,7 +28,6 @@ import { ClientError } from '../../../server/client/errors.ts';
 import type { ExtensionRpcClient } from '../../../server/peer/rpc/extension-rpc-client.ts';
 import type { ConsoleMethods } from './console-method.ts';
 import type { MemberStatusHandler, StatusRpc } from './member-status-handler.ts';
-import { withConditions } from './shown-conditions.ts';
 
 /** Timeouts for the remote work only; `ExtensionRpcClient` adds an allowance for network delay. */
 const TIMEOUTS_MS: Readonly<Record<StatusRpc, number>> = {
@@ -158,7 +157,7 @@ export class ClusterMethods {
     const committed = raft.committedIndex;
     const { facts, isConnected, error } = await this.#callMember(id, 'facts')
       .then((body) => ({
-        facts: withConditions(MemberFacts.decode(body)),
+        facts: MemberFacts.decode(body),
         isConnected: true,
         error: '',
       }))

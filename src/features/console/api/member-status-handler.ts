@@ -4,7 +4,7 @@
  */
 
 import { EMPTY_BYTES } from '../../../base/bytes.ts';
-import { ETCD_VERSION, PRODUCT_VERSION } from '../../../member/cluster/release.ts';
+import { PRODUCT_VERSION } from '../../../member/cluster/release.ts';
 import type { Config } from '../../../member/config/config.ts';
 import type { Member } from '../../../member/runtime/member.ts';
 import type { MemberView } from '../../../member/runtime/member-view.ts';
@@ -68,10 +68,9 @@ export class MemberStatusHandler {
   };
 
   #facts(): MemberFacts {
-    const { size, quota, raft, store, clock, conditions, verdict, health } = this.#member;
+    const { size, quota, raft, store, clock, conditions, verdict } = this.#member;
     const counts = this.#ports.disk.wal.syncSeconds.cumulativeCounts();
     return {
-      version: ETCD_VERSION,
       productVersion: PRODUCT_VERSION,
       size: size.totalBytes,
       sizeInUse: Math.round(size.inUseBytes),
@@ -83,12 +82,9 @@ export class MemberStatusHandler {
       leaderPriority: this.#member.leaderPriority.priority,
       ...this.#syncs.facts(counts, clock),
       tasks: [...store.tasks, ...this.downloads],
-      isRepairing: health.stateCondition.rejectsClients,
       isDiverged: verdict.isDiverged,
       differing: [...verdict.differing],
       redirectReason: this.#member.redirection.cause?.trouble ?? '',
-      isBackupFailing: conditions.backup !== undefined,
-      backupError: conditions.backup ?? '',
       expiring: this.#ports.certificates.expiring(),
       comparison: this.#comparison(),
     };

@@ -1,4 +1,4 @@
-/** The peer request `health`, and the fallback to `wait-ms` and `sync-ms` for earlier versions. */
+/** The peer request `health`. */
 import type { LogIndex, Revision, Term } from '../../../base/ids.ts';
 import { RpcError } from '../../../grpc/index.ts';
 import type { ClusterMember } from '../../cluster/member.ts';
@@ -19,7 +19,7 @@ export interface LeadershipReport {
 
 /**
  * A member's health report, sent as JSON, in which `Infinity` becomes `null`. All fields are
- * optional: etcd reports none, and earlier versions only `waitMs` and `syncMs`.
+ * optional: etcd reports none.
  */
 export interface PeerReport {
   /**
@@ -58,14 +58,10 @@ function parseReport(text: string): PeerReport {
 
 /** Rejects if `peer` cannot be reached. A peer that responds with 404 gets an empty report. */
 export async function requestReport(callPeer: CallPeer, peer: ClusterMember): Promise<PeerReport> {
-  const ask = (rpc: 'health' | 'wait-ms' | 'sync-ms'): Promise<string | undefined> =>
-    callPeer(peer, rpc, '').catch((error: unknown) => {
-      if (error instanceof RpcError && error.code === 'Unimplemented') return undefined;
-      throw error;
-    });
-  const text = await ask('health');
-  if (text !== undefined) return parseReport(text);
-  const texts = await Promise.all([ask('wait-ms'), ask('sync-ms')]);
-  const [waitMs, syncMs] = texts.map((ms) => (ms === undefined ? undefined : Number(ms)));
-  return { waitMs, syncMs };
+  try {
+    return parseReport(await callPeer(peer, 'health', ''));
+  } catch (error) {
+    if (error instanceof RpcError && error.code === 'Unimplemented') return {};
+    throw error;
+  }
 }

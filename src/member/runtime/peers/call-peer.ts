@@ -2,8 +2,6 @@ import type { ClusterMember } from '../../cluster/member.ts';
 
 /** Peer requests that only etcd-ts serves. The names are on the wire, and must not change. */
 export type ExtensionRpc =
-  | 'sync-ms'
-  | 'wait-ms'
   | 'log-tail'
   | 'health'
   | 'archived'

@@ -120,10 +120,6 @@ function respond(
   switch (rpc as ExtensionRpc) {
     case 'log-tail':
       return member.logTail.report();
-    case 'wait-ms':
-      return String(member.health.report.waitMs);
-    case 'sync-ms':
-      return String(member.health.report.syncMs);
     case 'health':
       return JSON.stringify({
         ...member.health.report,

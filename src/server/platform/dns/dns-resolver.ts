@@ -1,6 +1,8 @@
 /** The production {@link NameResolver}: resolves host names and SRV records. */
+
 import { lookup, Resolver } from 'node:dns/promises';
 import { readFileSync } from 'node:fs';
+import { setTimeout as delay } from 'node:timers/promises';
 import { messageOf } from '../../../base/error-text.ts';
 import { ConfigError } from '../../../member/config/errors.ts';
 import type { NameResolver } from '../../../member/config/name-resolver.ts';
@@ -30,7 +32,7 @@ export function dnsNames(
         .sort((a, b) => a.priority - b.priority || b.weight - a.weight)
         .map(({ name, ...record }) => ({ target: name, ...record }));
     },
-    pause: (ms) => new Promise((resolve) => setTimeout(resolve, ms)),
+    pause: (ms) => delay(ms),
   };
 }
 

@@ -44,7 +44,7 @@ function listAlarms({ process }: SimMachine): FakeUnaryCall {
   return call;
 }
 
-/** Makes a member respond to peer requests as etcd or an earlier version does. */
+/** Makes a member respond only to the peer requests `rpcs`; etcd responds to none. */
 function serveOnly({ host }: SimMachine, rpcs: readonly string[]): void {
   const services = defined(host.services, 'it serves its peers');
   const respond: typeof services.respond = (rpc, text) =>
@@ -131,9 +131,9 @@ describe('the voters that a cluster can lose', () => {
     assert.ok((spare(other)[0] ?? 0) < 0);
   });
 
-  it('HEALTH-I2: a hung disk of an earlier version shows everywhere, and of etcd at the leader', async () => {
+  it('HEALTH-I2: a hung disk of etcd-ts shows everywhere, and of etcd at the leader', async () => {
     for (const [rpcs, expected] of [
-      [['wait-ms'], [0, 0]],
+      [['health'], [0, 0]],
       [[], [0, 1]],
     ] as const) {
       const { leader, sick, other, spare, write } = await start();
@@ -206,7 +206,7 @@ describe('the list of alarms, which etcdctl endpoint health requests', () => {
 describe('the report of a peer', () => {
   const PEER = { id: 2n, name: '', peerURLs: [], clientURLs: [], isLearner: false };
 
-  it('the condition `state` -> infinite durations, also in the requests of earlier versions', async () => {
+  it('the condition `state` -> infinite durations', async () => {
     const { sim, leader, sick } = await start();
     sick.process.member.health.stateCondition.set('differs');
     await sim.pass(1500);
@@ -215,8 +215,6 @@ describe('the report of a peer', () => {
       'a peer',
     );
     assert.deepEqual([report.waitMs, report.syncMs], [Infinity, Infinity]);
-    for (const rpc of ['wait-ms', 'sync-ms'])
-      assert.equal(sick.host.services?.respond(rpc, ''), 'Infinity');
   });
 
   it('its pings take long, as between regions -> it counts until half an election timeout', async (t) => {
@@ -232,10 +230,7 @@ describe('the report of a peer', () => {
 
   it('etcd has none, but is reachable; any other failure rejects', async () => {
     const failing = (code: RpcError['code']) => () => Promise.reject(new RpcError(code, ''));
-    assert.deepEqual(await requestReport(failing('Unimplemented'), PEER), {
-      waitMs: undefined,
-      syncMs: undefined,
-    });
+    assert.deepEqual(await requestReport(failing('Unimplemented'), PEER), {});
     await assert.rejects(requestReport(failing('Unavailable'), PEER));
   });
 });

@@ -73,7 +73,7 @@ function roleOf({ id, isLearner, isConnected }: ShownMember, { leader }: Cluster
 
 function versionOf({ facts, error }: ShownMember): string {
   if (facts === undefined) return error === '' ? t.runsEtcd : '–';
-  return facts.productVersion || '≤ 0.6.0';
+  return facts.productVersion;
 }
 
 function Usage({ facts }: Pick<ShownMember, 'facts'>) {
