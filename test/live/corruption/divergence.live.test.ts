@@ -147,11 +147,12 @@ describe('divergence', { skip: liveSkipReason('etcd', 'etcdctl', 'etcdutl') }, (
     assert.equal(await modRevision(restored), '3');
   });
 
-  it('DIVERGE-I2: members of etcd are skipped', async (t) => {
+  it('DIVERGE-I2: a member of etcd counts towards the quorum', async (t) => {
     const cluster = await clusterOf(t, ['etcd-ts', 'etcd-ts', 'etcd']);
     const [restored, b] = await restoreAlone(cluster);
-    await restored.restart();
-    await comes(/^200 .*state differs from that of m0/, () => page(b, '/health'));
-    assert.match(await page(restored, '/readyz'), /^200/);
+    restored.spawn();
+    await comes(OUTVOTED, () => page(restored, '/readyz'));
+    assert.match(await page(restored, '/readyz'), /quorum: m[12], m[12]/);
+    assert.equal(await modRevision(b), '2');
   });
 });
