@@ -35,6 +35,8 @@ export function healthService({
     status = isSick && doOthersServe ? ServingStatus.NOT_SERVING : ServingStatus.SERVING;
     if (status !== previous) for (const call of watches) call.send(encodeStatus(status));
   };
+  // A member can start with a verdict.
+  update();
   events.redirectionChanged.on(update);
   events.servingChanged.on(update);
   const watch = (call: ServerStreamCall, bytes: Uint8Array): void => {

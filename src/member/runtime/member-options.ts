@@ -67,7 +67,13 @@ type ConfiguredOptions = Pick<
   | 'writeDbIntervalMs'
 > &
   Partial<
-    Pick<Config, 'bootstrapDefragThresholdBytes' | 'scrubIntervalMs' | 'autoCompactionRetention'>
+    Pick<
+      Config,
+      | 'bootstrapDefragThresholdBytes'
+      | 'scrubIntervalMs'
+      | 'autoCompactionRetention'
+      | 'selfHealing'
+    >
   >;
 
 export interface MemberOptions extends ConfiguredOptions, StateSettings {

@@ -30,12 +30,17 @@ export function openV2Api(
       trustsCommonNames: config.clientTls?.clientCertAuth ?? false,
     });
   };
-  let opened: OpenedV2 | undefined = open(pendingV2Rows);
+  let opened: OpenedV2 | undefined;
+  let rows = pendingV2Rows;
   // The v2 tree is a copy of the state, so it is discarded and rebuilt if that has diverged.
-  member.events.servingChanged.on((serves) => {
+  const follow = (serves: boolean): void => {
     opened?.stop();
-    opened = serves ? open([]) : undefined;
-  });
+    opened = serves ? open(rows) : undefined;
+    if (serves) rows = [];
+  };
+  // A member can start with a verdict.
+  follow(!member.health.stateCondition.rejectsClients);
+  member.events.servingChanged.on(follow);
   return {
     metrics: v2Series(() => opened?.tree.replica),
     serve: (request, response) => {

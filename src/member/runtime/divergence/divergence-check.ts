@@ -67,7 +67,10 @@ export class DivergenceCheck implements PeriodicTask {
   #hasCaughtUp = false;
 
   constructor(
-    options: FirstComparisonOptions & { readonly divergenceCheck: boolean },
+    options: FirstComparisonOptions & {
+      readonly divergenceCheck: boolean;
+      readonly selfHealing?: { readonly autoRepairIntervalMs: number };
+    },
     ports: DivergenceCheckPorts,
   ) {
     this.#isEnabled = options.divergenceCheck;
@@ -77,6 +80,7 @@ export class DivergenceCheck implements PeriodicTask {
     this.firstComparison = new FirstComparison(options, ports);
     ports.events.stateReplaced.on(() => this.#stateReplaced());
     if (!this.#isEnabled) return;
+    if ((options.selfHealing?.autoRepairIntervalMs ?? 0) > 0) this.keeper.setAutoRepair(false);
     this.keeper.load();
     this.#remember(ports.state.machine.state.buffer.appliedIndex);
     ports.events.entryApplied.on(({ index }) => this.#remember(index));

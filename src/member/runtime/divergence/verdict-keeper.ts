@@ -143,7 +143,9 @@ export class VerdictKeeper {
     provenance.setVerdict(verdict, this.hasAutoRepair);
     provenance.saveInBackground();
     if (this.isDiverged && !wasDiverged) {
-      logger.error(`${OUTVOTED}; rejecting clients`, { ...fields, remedy: REMEDY });
+      // A repair needs no operator, and has its own messages.
+      if (verdict.state !== 'replaceable' || !this.hasAutoRepair)
+        logger.error(`${OUTVOTED}; rejecting clients`, { ...fields, remedy: REMEDY });
       // The next periodic commit reports a failure of the backend.
       this.#markBackend().catch(() => undefined);
     }
