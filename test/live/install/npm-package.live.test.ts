@@ -14,8 +14,8 @@ import { INSTALL, runNode, USERS, useLibrary } from '../../support/package-user.
 import { freePort, ROOT, type RunResult, run, temporaryFolder } from '../../support/processes.ts';
 import { until } from '../../support/until.ts';
 
-/** The bundles, the console and the docs take 3.1 MB. Much more means that something was packed by mistake. */
-const PACKAGE_BYTES_MAX = 3_600_000;
+/** The bundles, the console and the docs take 3.7 MB. Much more means that something was packed by mistake. */
+const PACKAGE_BYTES_MAX = 4_200_000;
 
 interface Packed {
   readonly filename: string;
