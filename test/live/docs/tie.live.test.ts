@@ -80,11 +80,15 @@ describe('breaking a tie', { skip, concurrency: 2 }, () => {
     it(`c is lost, and ${leader} leads -> only b remains, with its data`, () =>
       breakTie({
         before: [leads(leader), C_IS_LOST],
+        choose: (blocks) =>
+          blocks.map((block) =>
+            block.includes('etcdutl-ts diff') ? `{ ${block} } >printed` : block,
+          ),
         after: `
           for endpoint in 10.0.0.{1,2}:2379; do etcdutl-ts snapshot status $endpoint.db; done
-          grep '"ModRevision" : 3' 10.0.0.1:2379.txt
-          grep '"ModRevision" : 2' 10.0.0.2:2379.txt
-          [ -z "$(find 10.0.0.*:2379.{db,txt} -perm /077)" ]
+          grep '10.0.0.1:2379: modified at 3' printed
+          grep '10.0.0.2:2379: modified at 2' printed
+          [ -z "$(find 10.0.0.*:2379.db -perm /077)" ]
           [ $(at b member list | wc -l) = 1 ]
           wait \${pids[a]}
           has_right_data b`,

@@ -74,10 +74,11 @@ describe('preconditions of a migration', { skip: liveSkipReason('etcd') }, () =>
     for (const [release, otherStatus, finding] of [
       ['3.6.10', 404, /^1\n.*\(etcd 3\.6\.10\)/s],
       ['3.6.0', 404, /^1\n.*\(etcd 3\.6\.0\)/s],
-      ['3.4.30', 404, /^1\n.*"3\.4\.30"; upgrade it to etcd 3\.5/s],
       ['3.6.11', 404, undefined],
       // etcd-ts in a trial period.
       ['3.5.0', 405, undefined],
+      // Last, since etcd lowers the cluster version for good if it sees this release.
+      ['3.4.30', 404, /^1\n.*"3\.4\.30"; upgrade it to etcd 3\.5/s],
     ] as const) {
       Object.assign(mock, { release, otherStatus });
       const output = await dryRun();
