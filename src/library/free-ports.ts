@@ -11,7 +11,7 @@ export const LOOPBACK = '127.0.0.1';
 
 /** Below the ephemeral ports of Linux, macOS and Windows, and above those that `fetch` blocks. */
 const FIRST_PORT = 11_000;
-const END_PORT = 32_768;
+export const END_PORT = 22_000;
 const ATTEMPTS = 100;
 
 /** The ports of this process's members, including stopped ones. */

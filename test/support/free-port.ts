@@ -1,8 +1,12 @@
 /** TCP ports for the servers of a test, which no test that runs at the same time is given. */
 import { createServer, type Server } from 'node:net';
+import { END_PORT } from '../../src/library/free-ports.ts';
 
-/** Below the ephemeral range, and between the ports that compose.yaml publishes. */
-const PORT_FIRST = 22_400;
+/**
+ * Above the ports that the library picks at random, below the ephemeral range, and between the ports
+ * that compose.yaml publishes.
+ */
+const PORT_FIRST = END_PORT + 400;
 const BLOCK_PORTS = 64;
 const BLOCKS = 150;
 

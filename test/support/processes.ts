@@ -1,5 +1,5 @@
 /** Starts real servers as processes, ours and real etcd, each on free ports in a folder of its own. */
-import { type ChildProcess, execFile, execFileSync, spawn } from 'node:child_process';
+import { type ChildProcess, execFile, execFileSync, spawn, spawnSync } from 'node:child_process';
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, dirname, join } from 'node:path';
@@ -246,7 +246,8 @@ export class MemberProcess {
       ended = code;
     });
     while (Date.now() < until) {
-      if (ended !== undefined) throw new TypeError(`the member ended (${ended}):\n${this.log}`);
+      if (ended !== undefined)
+        throw new TypeError(`the member ended (${ended}):\n${this.log}${portHolders(this.log)}`);
       if (await this.#healthy()) return;
       await new Promise((resolve) => setTimeout(resolve, 25));
     }
@@ -286,6 +287,13 @@ export class MemberProcess {
     await this.kill();
     rmSync(this.folder, { recursive: true, force: true });
   }
+}
+
+/** The sockets on the port that a member has failed to bind, with their processes. */
+function portHolders(log: string): string {
+  const [, port] = /:(\d+): bind: address already in use/.exec(log) ?? [];
+  if (port === undefined) return '';
+  return spawnSync('ss', ['-tanp', `sport = :${port}`], { encoding: 'utf8' }).stdout ?? '';
 }
 
 function commandOf(options: MemberOptions): string[] {
