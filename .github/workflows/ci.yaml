@@ -22,21 +22,21 @@ jobs:
           - { etcd: v3.6.14, steps: --live }
           - { etcd: v3.5.30, steps: --live }
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
         with:
           persist-credentials: false
           fetch-depth: 0 # the upgrade test builds the previous release
 
-      - uses: actions/setup-node@v4
+      - uses: actions/setup-node@v6
         with:
           node-version: 20
 
-      - uses: actions/setup-go@v5
+      - uses: actions/setup-go@v6
         with:
           go-version: stable
           cache: false
 
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
 
       - name: Download etcd's release binaries
         env:
@@ -49,6 +49,10 @@ jobs:
           sha256sum --check --ignore-missing SHA256SUMS
           tar -xzf "$name.tar.gz"
           echo "ETCD_BIN_DIR=$PWD/$name" >>"$GITHUB_ENV"
+
+      # Some tests start members as other users, or without root's access to every directory.
+      - name: Let every user reach the checkout
+        run: chmod o+x "$HOME"
 
       # Root is for system packages, network namespaces and mounts. Ubuntu's chromium is a snap.
       - name: Run the gate
