@@ -114,8 +114,13 @@ describe('unary calls', () => {
     });
     await withCluster({ methods }, async ({ client }) => {
       const options = { metadata: { token: 'abc' }, timeoutMs: 60_000 };
+      const startMs = performance.now();
       const result = await client.call('/t.T/Tell', bytes('x'), options);
-      assert.match(text(result), /^x abc (?:60000|59\d{3}\.?\d*)$/);
+      const elapsedMs = Math.ceil(performance.now() - startMs);
+      const [request, token, leftMs] = text(result).split(' ');
+      assert.deepEqual([request, token], ['x', 'abc']);
+      const usedMs = options.timeoutMs - Number(leftMs);
+      assert.ok(usedMs >= 0 && usedMs <= elapsedMs + 1, `${leftMs} ms left after ${elapsedMs} ms`);
     });
   });
 
