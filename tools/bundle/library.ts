@@ -3,6 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { build } from 'rolldown';
 import { isolatedDeclarationSync } from 'rolldown/experimental';
+import { AWS_SDK_PATHS } from './aws-sdk.ts';
 import { REAL_TIMERS } from './real-timers.ts';
 
 /** The modules whose types are public, and their names in the package. */
@@ -20,6 +21,7 @@ export async function bundleLibrary(dir: string): Promise<void> {
     optimization: { inlineConst: true },
     output: {
       dir,
+      paths: AWS_SDK_PATHS,
       format: 'cjs',
       strict: true,
       comments: false,

@@ -6,6 +6,7 @@
 import { readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { isAbsolute, join, resolve } from 'node:path';
 import { type BuildOptions, build } from 'rolldown';
+import { AWS_SDK_PATHS, bundleAwsSdk } from './aws-sdk.ts';
 import { LAZY_BUILT_INS } from './lazy-built-ins.ts';
 import { bundleLibrary } from './library.ts';
 
@@ -28,11 +29,17 @@ export async function bundleProgram(): Promise<void> {
       build({
         ...options,
         external: (id) => !id.startsWith('.') && !isAbsolute(id),
-        output: { ...output, dir: OUT, sourcemap: true, sourcemapExcludeSources: true },
+        output: {
+          ...output,
+          dir: OUT,
+          paths: AWS_SDK_PATHS,
+          sourcemap: true,
+          sourcemapExcludeSources: true,
+        },
       }),
     ),
   );
-  await bundleLibrary(OUT);
+  await Promise.all([bundleLibrary(OUT), bundleAwsSdk(OUT)]);
   await Promise.all(['etcd-ts', 'etcdutl-ts'].map(bundleLauncher));
   for (const directory of [OUT, 'dist/bin'])
     writeFileSync(join(directory, 'package.json'), '{ "type": "commonjs" }\n');

@@ -64,7 +64,7 @@ describe('the npm package', () => {
 
   it('contains only the runtime files, docs and contrib', () => {
     const known =
-      /^((dist\/(bin|program|tools\/console)|tools\/commands)\/.*\.(js|d\.ts)|dist\/console\/[^/]*|(contrib|docs)\/.*|(dist\/(bin|program)\/|tools\/commands\/)?package\.json|.*\.md|examples\/grpc-client\.js|LICENSE|exec\.cmd)$/;
+      /^((dist\/(bin|program|tools\/console)|tools\/commands)\/.*\.(js|d\.ts)|dist\/console\/[^/]*|(contrib|docs)\/.*|(dist\/(bin|program)\/|tools\/commands\/)?package\.json|.*\.md|examples\/grpc-client\.js|dist\/program\/NOTICES\.txt|LICENSE|exec\.cmd)$/;
     assert.deepEqual(
       packed.files.map(({ path }) => path).filter((path) => !known.test(path)),
       [],
@@ -77,6 +77,8 @@ describe('the npm package', () => {
     const installed = await npm(...INSTALL, ...USERS, ...JESTS, join(folder, packed.filename));
     assert.equal(installed.code, 0, installed.stderr);
     assert.ok(!readdirSync(join(folder, 'node_modules')).includes('typescript'));
+    assert.ok(!readdirSync(join(folder, 'node_modules')).includes('@aws-sdk'));
+    await runNode(folder, 'node_modules/etcd-ts/dist/program/aws-sdk.js');
     const version = await npm('exec', '--', 'etcdutl-ts', 'version');
     assert.match(version.stdout, /^etcdutl version: 3\.7/);
 
