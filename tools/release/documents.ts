@@ -10,11 +10,15 @@ const PROGRAM = /^(?:dist\/|tools\/|exec\.cmd$)/;
  * the npm package, so that their links, and the paths in the console and the log, apply to both.
  */
 export function copyDocuments(root: string, directory: string): void {
+  for (const path of documentPaths(root)) cpSync(join(root, path), join(directory, path), { recursive: true });
+  cpSync(join(root, 'contrib/systemd/etcd-ts.service'), join(directory, 'etcd-ts.service'));
+}
+
+/** The files and whole directories that are copied, relative to `root`. */
+export function documentPaths(root: string): string[] {
   const manifest = readFileSync(join(root, 'package.json'), 'utf8');
   const { files } = JSON.parse(manifest) as { files: string[] };
-  const paths = files.filter((entry) => !PROGRAM.test(entry)).flatMap((one) => expand(root, one));
-  for (const path of paths) cpSync(join(root, path), join(directory, path), { recursive: true });
-  cpSync(join(root, 'contrib/systemd/etcd-ts.service'), join(directory, 'etcd-ts.service'));
+  return files.filter((entry) => !PROGRAM.test(entry)).flatMap((one) => expand(root, one));
 }
 
 /** An entry is a path, or a pattern for all files with one suffix below a directory. */

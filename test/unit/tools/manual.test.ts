@@ -3,11 +3,12 @@ import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import { describe, it } from 'node:test';
+import { documentPaths } from '../../../tools/release/documents.ts';
 import { ROOT } from '../../support/processes.ts';
 
 const PAGES = [
   ...readdirSync(ROOT),
-  ...['bench', 'contrib', 'docs', 'src', 'test'].flatMap((directory) =>
+  ...['bench', 'contrib', 'docs', 'examples', 'src', 'test'].flatMap((directory) =>
     readdirSync(join(ROOT, directory), { recursive: true, encoding: 'utf8' }).map((path) =>
       posix.join(directory, path),
     ),
@@ -29,10 +30,18 @@ function anchorsOf(page: string): string[] {
   );
 }
 
+const RELEASED = documentPaths(ROOT);
+
+/** Whether the release archive and the npm package have this file, or a file in this directory. */
+function isReleased(target: string): boolean {
+  const directory = posix.join(target, '/');
+  return RELEASED.some((path) => directory.startsWith(`${path}/`) || path.startsWith(directory));
+}
+
 function isBroken(page: string, link: string): boolean {
   const [path = '', anchor] = link.split('#');
   const target = path === '' ? page : posix.join(posix.dirname(page), path);
-  if (!existsSync(join(ROOT, target))) return true;
+  if (!existsSync(join(ROOT, target)) || !isReleased(target)) return true;
   return anchor !== undefined && !anchorsOf(target).includes(anchor);
 }
 
@@ -43,7 +52,7 @@ function tableRowsOf(page: string): string[][] {
 }
 
 describe('the manual', () => {
-  it('links only to files and headings that exist', () => {
+  it('links only to files and headings that exist, also in a release', () => {
     const links = PAGES.flatMap((page) =>
       [...proseOf(page).matchAll(/\]\((?!\w+:)([^)\s]+)\)/g)].map(([, link = '']) => ({
         page,
