@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { on, once } from 'node:events';
 import { writeFileSync } from 'node:fs';
+import { connect } from 'node:http2';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -201,6 +202,18 @@ describe('console security', () => {
     const other = await authority.sign({ commonName: 'other', usages: ['client'] });
     await assert.rejects(member.call('Page', {}, { ca, cert: other.certificate, key: other.key }));
     assert.equal((await member.call('Page', {}, { ca, cert, key })).total, 74);
+    // Browsers use HTTP/2. With `via`, the visitor is not local, so the address that it has reached decides.
+    const session = connect(member.url.replace('http', 'https'), { ca, cert, key });
+    const [path] = SCHEMA.methods['Page'] ?? [];
+    const headers = {
+      ':method': 'POST',
+      ':path': `/${path}`,
+      'content-type': 'application/json',
+      via: 'a',
+    };
+    const [response] = await once(session.request(headers).end('{}'), 'response');
+    session.destroy();
+    assert.equal(response[':status'], 200);
     await member.enableAuth();
     assert.equal((await member.call('Page', {}, { ca, cert, key })).total, 2);
   });

@@ -232,7 +232,8 @@ export class ClientListener {
       rejections,
       hosts,
       onSecure: (connection, clientCommonName) => {
-        const from = { peer: remoteAddress(connection), clientCommonName, isTls: true };
+        const [peer, localAddress] = [remoteAddress(connection), connection.localAddress];
+        const from = { peer, localAddress, clientCommonName, isTls: true };
         this.#acceptSecure(connection, { from, serves });
       },
     });

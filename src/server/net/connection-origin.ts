@@ -9,6 +9,8 @@ export interface ConnectionOrigin {
   /** The common name of the client's verified certificate; only with `--client-cert-auth`. */
   readonly clientCommonName: string | undefined;
   readonly isTls: boolean;
+  /** The IP address that a TLS client has connected to. */
+  readonly localAddress?: string | undefined;
   /** Set for the connections of clients. */
   readonly meter?: ConnectionMeter | undefined;
 }

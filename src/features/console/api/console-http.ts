@@ -76,5 +76,5 @@ function handleRequest(
 }
 
 function visitOf({ headers, httpVersion, socket }: IncomingMessage): Visit {
-  return { headers, httpVersion, from: originOf(socket), localAddress: socket.localAddress };
+  return { headers, httpVersion, from: originOf(socket) };
 }

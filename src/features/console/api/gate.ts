@@ -12,8 +12,6 @@ export interface Visit {
   readonly headers: IncomingHttpHeaders;
   readonly httpVersion: string;
   readonly from: ConnectionOrigin;
-  /** The IP address that the caller has connected to; undefined on a unix socket. */
-  readonly localAddress: string | undefined;
 }
 
 /**
@@ -99,7 +97,7 @@ export class Gate {
   #trusts(visit: Visit, url: MemberUrl): boolean {
     const { headers, from } = visit;
     if (this.#asksForCertificates)
-      return from.isTls && (this.#isLocal(visit) || listensAt(url, visit.localAddress));
+      return from.isTls && (this.#isLocal(visit) || listensAt(url, from.localAddress));
     const isSameKind = 'path' in url === (from.peer === UNIX_PEER);
     return isSameKind && this.#isLocal(visit) && LOOPBACK.test(headers.host ?? '');
   }

@@ -8,8 +8,8 @@ const clients = (urls: string): string => `--listen-client-urls=${urls}`;
 const consoles = (urls: string): string => `--listen-console-urls=${urls}`;
 
 function visit(peer: string, localAddress: string | undefined, isTls = false): Visit {
-  const from = { peer, isTls, clientCommonName: undefined };
-  return { headers: { host: 'localhost:2382' }, httpVersion: '1.1', from, localAddress };
+  const from = { peer, localAddress, isTls, clientCommonName: undefined };
+  return { headers: { host: 'localhost:2382' }, httpVersion: '1.1', from };
 }
 
 const VISITS = {

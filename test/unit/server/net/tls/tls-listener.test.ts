@@ -126,7 +126,9 @@ describe('ClientListener with TLS: plain text and TLS', () => {
       // `path` takes effect only without a port.
       const socket = dial({ path, servername: 'localhost', ...H2 });
       assert.equal(await speak(socket, 'x'), 'h2 x');
-      assert.deepEqual(taken, [{ peer: '@', clientCommonName: undefined, isTls: true }]);
+      assert.deepEqual(taken, [
+        { peer: '@', localAddress: undefined, clientCommonName: undefined, isTls: true },
+      ]);
     });
     files.remove();
   });
