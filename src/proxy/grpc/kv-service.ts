@@ -23,6 +23,8 @@ export interface KvPorts {
   readonly cache: RangeCache;
   readonly counters: CacheCounters;
   readonly access: AccessChecks;
+  /** Whether `upstream` has this read in memory, and so serves it even while no member responds. */
+  readonly isLeased: (request: RangeRequest) => boolean;
 }
 
 /** Cache hits and misses of serializable ranges. */
@@ -57,7 +59,8 @@ function serveRange(call: UnaryCall, lent: Uint8Array, ports: KvPorts): void {
     if (request.serializable) counters.misses++;
     forwardRange(call, { id, request, bytes }, ports);
   };
-  if (!request.serializable || cache.get(id) === undefined) return forward();
+  if (!request.serializable || cache.get(id) === undefined || ports.isLeased(request))
+    return forward();
   access.check(call, request, (isPermitted) => {
     const cached = isPermitted ? cache.get(id) : undefined;
     if (cached === undefined) return forward();

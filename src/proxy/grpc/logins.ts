@@ -2,6 +2,7 @@
  * Remembers the users of the tokens that were issued through this proxy. A member cancels a watcher
  * when its user loses the permission, so only clients of the same user may share one (PROXY-I5).
  */
+import { hash } from 'node:crypto';
 import { RpcError, type UnaryCall } from '../../grpc/index.ts';
 import { decoded, type ServiceEntry } from '../../member/api/decoded-request.ts';
 import { AuthService } from '../../pb/index.ts';
@@ -13,14 +14,17 @@ export const LOGINS_MAX = 50_000;
 
 const { Authenticate } = AuthService.methods;
 
+const digestOf = (token: string): string => hash('sha256', token, 'base64');
+
 export class Logins {
+  /** By the token's digest, since a JWT can have a kilobyte. */
   readonly #users = new Map<string, string>();
 
   /** Equal only for callers that have the same permissions, now and after any change. */
   principalOf(metadata: Metadata): string {
     const token = tokenIn(metadata);
     if (token === undefined) return '';
-    const user = this.#users.get(token);
+    const user = this.#users.get(digestOf(token));
     return user === undefined ? `token ${token}` : `user ${user}`;
   }
 
@@ -40,7 +44,7 @@ export class Logins {
   }
 
   #note(token: string, user: string): void {
-    this.#users.set(token, user);
+    this.#users.set(digestOf(token), user);
     const [oldest = ''] = this.#users.keys();
     if (this.#users.size > LOGINS_MAX) this.#users.delete(oldest);
   }

@@ -11,7 +11,7 @@ import { ClusterService, Event, KeyValue, Member, MemberListResponse } from '../
 import { AccessChecks } from './access-checks.ts';
 import { forwardedTable } from './forwarded.ts';
 import { keepAliveService } from './keep-alives.ts';
-import { type CacheCounters, kvService } from './kv-service.ts';
+import { type CacheCounters, type KvPorts, kvService } from './kv-service.ts';
 import { Leased } from './leasing/leased.ts';
 import { Logins } from './logins.ts';
 import { namespaced } from './namespaced.ts';
@@ -92,11 +92,12 @@ export class Proxy {
       return known.length === 0 ? self : [...known];
     };
     const access = new AccessChecks(direct, scheduler);
+    const isLeased: KvPorts['isLeased'] = (range) => this.#leased?.owned.has(range) === true;
     this.table = new Map([
       ...forwardedTable(upstream),
       logins.service(upstream),
       // Cached responses may be older than what clients have seen, so ordering disables the cache.
-      ...(isOrdered ? [] : kvService({ upstream, cache, counters, access })),
+      ...(isOrdered ? [] : kvService({ upstream, cache, counters, access, isLeased })),
       watchService({
         upstream: direct,
         watches,

@@ -68,7 +68,7 @@ export class OwnedKeys {
   async read(range: RangeRequest, options: UpstreamOptions): Promise<Uint8Array | undefined> {
     const { lease } = this.#session;
     if (lease === undefined || range.rangeEnd.length > 0 || range.revision !== 0) return undefined;
-    const id = latin1(RangeRequest.encode({ ...range, serializable: false }));
+    const id = idOf(range);
     const cached = this.#cache.get(id);
     if (cached !== undefined || range.serializable || !this.#mayClaim(range.key)) return cached;
     // Register first, so that a revocation arriving before the response prevents caching it.
@@ -88,6 +88,10 @@ export class OwnedKeys {
       if (asRpcFailure(error).code === 'DeadlineExceeded') throw error;
       return undefined;
     }
+  }
+
+  has(range: RangeRequest): boolean {
+    return this.#cache.get(idOf(range)) !== undefined;
   }
 
   /** An etcd-ts member cancels the follower's watch when auth is enabled. An etcd member does not. */
@@ -155,4 +159,8 @@ export class OwnedKeys {
       this.#contested.delete(key);
     }
   }
+}
+
+function idOf(range: RangeRequest): string {
+  return latin1(RangeRequest.encode({ ...range, serializable: false }));
 }

@@ -87,6 +87,20 @@ describe('proxy: leased keys', () => {
     assert.equal(await one.get('a'), '2');
   });
 
+  it('a serializable read of a leased key does not wait for a member', async () => {
+    const { bench, one } = await twoProxies();
+    await one.put('a', '1');
+    await one.get('a');
+    const calls = one.link.calls.length;
+    const { count } = await bench.call(
+      Range,
+      { key: utf8Bytes('a'), serializable: true },
+      {},
+      one.proxy,
+    );
+    assert.deepEqual([count, one.link.calls.length], [1, calls]);
+  });
+
   it('a range delete or a txn of 127 puts revokes only the claims on its keys', async () => {
     const { bench, one, two, claimed } = await twoProxies();
     for (const key of ['k1', 'k1x', 'x', 'y']) await one.put(key, 'old');
