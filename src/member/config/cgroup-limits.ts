@@ -36,10 +36,9 @@ export interface MemoryPool {
 
 /** The cgroup and its ancestors that have a memory limit now. `ownBytes` is the least that they use. */
 export function cgroupPools(read: ReadText, ownBytes: number): MemoryPool[] {
-  const v2 = directoriesOf('', read).flatMap((directory) => {
-    const sizeBytes = lowest(['max', 'high'], (name) =>
-      Number(read(`${directory}/memory.${name}`)),
-    );
+  const v2 = directoriesOf('', read).flatMap((directory, at) => {
+    const limit = lowest(['max', 'high'], (name) => Number(read(`${directory}/memory.${name}`)));
+    const sizeBytes = limit === Infinity && at === 0 ? hiddenLimit(read) : limit;
     if (sizeBytes === Infinity) return [];
     return [{ sizeBytes, usedBytes: statSum(read(`${directory}/memory.stat`), 'anon', 'shmem') }];
   });
@@ -60,6 +59,18 @@ export function cgroupPools(read: ReadText, ownBytes: number): MemoryPool[] {
       sizeBytes,
       freeBytes: sizeBytes - Math.max(usedBytes, ownBytes),
     }));
+}
+
+/**
+ * A container in its own cgroup namespace cannot read the limit of its task or pod. But its page
+ * cache reaches that limit first, and the kernel then reclaims from it directly. From then on, the
+ * container's peak is all that it is known to be allowed. The host's root has no `memory.peak`.
+ */
+function hiddenLimit(read: ReadText): number {
+  const peakBytes = lowest([ROOT], () => Number(read(`${ROOT}/memory.peak`)));
+  const isLimited =
+    peakBytes !== Infinity && statSum(read(`${ROOT}/memory.stat`), 'pgscan_direct') > 0;
+  return isLimited ? peakBytes : Infinity;
 }
 
 function statSum(stat: string, ...names: readonly string[]): number {

@@ -14,6 +14,8 @@ import { reservationPools } from './reservable-memory.ts';
 const POOLS_INTERVAL_MS = 1000;
 /** A large cgroup's statistics can take long on old kernels. So the interval is also this multiple of that. */
 const POOLS_COST_FACTOR = 100;
+/** A read also takes long if the process is paused in it. */
+const POOLS_INTERVAL_MS_MAX = 10_000;
 
 export class RealHostMemory implements HostMemory {
   readonly release: () => Promise<void> = releaseDroppedBuffers;
@@ -33,7 +35,8 @@ export class RealHostMemory implements HostMemory {
     if (nowMs >= this.#poolsDueMs && processBytes !== Infinity) {
       this.#pools = [...cgroupPools(this.#read, processBytes), ...reservationPools(this.#read)];
       const tookMs = performance.now() - nowMs;
-      this.#poolsDueMs = nowMs + Math.max(POOLS_INTERVAL_MS, POOLS_COST_FACTOR * tookMs);
+      const intervalMs = Math.max(POOLS_INTERVAL_MS, POOLS_COST_FACTOR * tookMs);
+      this.#poolsDueMs = nowMs + Math.min(intervalMs, POOLS_INTERVAL_MS_MAX);
     }
     const machine = { sizeBytes: this.#machineBytes, freeBytes: freemem() };
     return { processBytes, machine, pools: this.#pools };

@@ -119,6 +119,18 @@ describe('the pools of cgroups', () => {
     ]);
   });
 
+  it('v2 in a container without a limit -> its peak, once the kernel has reclaimed from it', () => {
+    const container = (scanned: number) => ({
+      '/proc/self/cgroup': '0::/\n',
+      '/sys/fs/cgroup/memory.max': 'max\n',
+      '/sys/fs/cgroup/memory.peak': '900\n',
+      '/sys/fs/cgroup/memory.stat': `anon 300\npgscan_kswapd 5\npgscan_direct ${scanned}\n`,
+    });
+    assert.deepEqual(poolsOf(container(0)), []);
+    assert.deepEqual(poolsOf(container(1)), [[900, 600]]);
+    assert.deepEqual(poolsOf({ ...container(1), '/sys/fs/cgroup/memory.peak': '' }), []);
+  });
+
   it('v1 in a container -> also the limit of an ancestor that is not mounted', () => {
     const pools = poolsOf({
       '/proc/self/cgroup': '4:memory:/task/container\n',
