@@ -10,7 +10,8 @@ const PROGRAM = /^(?:dist\/|tools\/|exec\.cmd$)/;
  * the npm package, so that their links, and the paths in the console and the log, apply to both.
  */
 export function copyDocuments(root: string, directory: string): void {
-  for (const path of documentPaths(root)) cpSync(join(root, path), join(directory, path), { recursive: true });
+  for (const path of documentPaths(root))
+    cpSync(join(root, path), join(directory, path), { recursive: true });
   cpSync(join(root, 'contrib/systemd/etcd-ts.service'), join(directory, 'etcd-ts.service'));
 }
 
