@@ -28,7 +28,8 @@ export async function bundleAwsSdk(dir: string): Promise<void> {
       resolveId: { filter: { id: /^\0aws-sdk$/ }, handler: () => ENTRY },
       load: {
         filter: { id: /^\0aws-sdk$/ },
-        handler: () => MODULES.map((name) => `export * from '${name}';`).join('\n'),
+        handler: () =>
+          `module.exports = { ${MODULES.map((name) => `...require('${name}')`).join()} };`,
       },
     },
     output: {

@@ -78,7 +78,8 @@ describe('the npm package', () => {
     assert.equal(installed.code, 0, installed.stderr);
     assert.ok(!readdirSync(join(folder, 'node_modules')).includes('typescript'));
     assert.ok(!readdirSync(join(folder, 'node_modules')).includes('@aws-sdk'));
-    await runNode(folder, 'node_modules/etcd-ts/dist/program/aws-sdk.js');
+    const sdk = "require('./node_modules/etcd-ts/dist/program/aws-sdk.js')";
+    await runNode(folder, '-e', `new (${sdk}.S3Client)({ region: 'a' })`);
     const version = await npm('exec', '--', 'etcdutl-ts', 'version');
     assert.match(version.stdout, /^etcdutl version: 3\.7/);
 
