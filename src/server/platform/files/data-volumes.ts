@@ -38,8 +38,10 @@ export class DataVolumes {
   unmounted(expected: readonly string[]): readonly string[] {
     const mounted = readMountPoints(this.#tables.mounted);
     if (mounted.length === 0) return [];
-    const configured = this.#containingData(readMountPoints(this.#tables.configured).map(realPath));
-    return [...expected, ...configured].filter((point) => !mounted.includes(point));
+    const isMissing = (point: string): boolean => !mounted.includes(point);
+    // Resolving the path of a mounted network share blocks for as long as its server is away.
+    const configured = readMountPoints(this.#tables.configured).filter(isMissing).map(realPath);
+    return [...expected, ...this.#containingData(configured)].filter(isMissing);
   }
 
   rehearse(): void {

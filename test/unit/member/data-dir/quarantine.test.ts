@@ -1,5 +1,13 @@
 import assert from 'node:assert/strict';
-import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { FileError } from '../../../../src/base/ports/file-system.ts';
@@ -88,5 +96,19 @@ describe('keeping corrupt and diverged data', () => {
     const volumes = new DataVolumes({ dataDir: '/no/data/etcd', walDir: '/no/my wal' }, tables);
     assert.deepEqual(volumes.mountPoints, ['/no/my wal']);
     assert.deepEqual(volumes.unmounted(['/no/my wal', '/gone']), ['/gone', '/no/data']);
+  });
+
+  it('DataVolumes: does not access a mounted volume, which may hang', (t) => {
+    const { root } = setUp(t);
+    const tables = { mounted: join(root, 'mounts'), configured: join(root, 'fstab') };
+    // The link reveals an access, since it resolves to a directory that is not mounted.
+    const share = join(root, 'share');
+    symlinkSync(root, share);
+    const volumes = new DataVolumes({ dataDir: join(root, 'etcd'), walDir: '' }, tables);
+    writeFileSync(tables.configured, `nas:/x ${share} nfs\n`);
+    writeFileSync(tables.mounted, 'a / ext4\n');
+    assert.deepEqual(volumes.unmounted([]), [realpathSync(root)]);
+    writeFileSync(tables.mounted, `a / ext4\nnas:/x ${share} nfs\n`);
+    assert.deepEqual(volumes.unmounted([]), []);
   });
 });
