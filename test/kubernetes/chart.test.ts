@@ -162,6 +162,16 @@ describe('the Helm chart', { skip: kubernetesSkipReason() }, () => {
     assert.deepEqual(await flags('ETCD_AUTO_RECLAIM_SPACE', 'false'), [periodic]);
   });
 
+  it('sets --console-access, unless ETCD_CONSOLE_ACCESS is set', async () => {
+    const flags = async (extraEnv: readonly object[]) => {
+      const values = { tls: { source: 'none' }, auth: AUTH, console: { enabled: true }, extraEnv };
+      const { containers } = find(await render(values), 'StatefulSet').spec.template.spec;
+      return containers[0].command.filter((flag) => flag.startsWith('--console-access'));
+    };
+    assert.deepEqual(await flags([]), ['--console-access=login']);
+    assert.deepEqual(await flags([{ name: 'ETCD_CONSOLE_ACCESS', value: 'read-only' }]), []);
+  });
+
   it('readiness, by which the guards count pods, excludes no check but space', async () => {
     const [{ readinessProbe }] = find(await render({}), 'StatefulSet').spec.template.spec
       .containers;

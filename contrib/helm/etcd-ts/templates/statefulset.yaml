@@ -183,7 +183,9 @@ spec:
             {{- end }}
             {{- if .Values.console.enabled }}
             - --listen-console-urls=http://127.0.0.1:2382
+            {{- if not (regexMatch "(?i)console.access" $overrides) }}
             - --console-access=login
+            {{- end }}
             {{- end }}
             {{- range .Values.extraArgs }}
             - {{ quote . }}
