@@ -10,10 +10,10 @@ import type { TracingConfig } from '../../member/config/tracing-config.ts';
 import type { MemberMeters } from '../../member/meters/member-meters.ts';
 import { logTimers } from '../platform/logging/last-lines.ts';
 import { realClock, realRandom, realScheduler } from '../platform/real-ports.ts';
-import { sendTraces } from '../platform/trace-collector.ts';
 import { auditLog } from './audit-log.ts';
 import { readDurations } from './read-durations.ts';
 import { slowRequests } from './slow-requests.ts';
+import { sendTraces } from './trace-collector.ts';
 import { Tracing } from './tracing.ts';
 
 export interface RequestLog {

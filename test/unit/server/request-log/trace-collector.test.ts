@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { createServer } from 'node:net';
 import { describe, it } from 'node:test';
-import { sendTraces } from '../../../../src/server/platform/trace-collector.ts';
 import { encodeSpans } from '../../../../src/server/request-log/otlp.ts';
+import { sendTraces } from '../../../../src/server/request-log/trace-collector.ts';
 import { TraceCollector } from '../../../support/fakes/trace-collector.ts';
 import { freePort } from '../../../support/processes.ts';
 
@@ -29,8 +29,8 @@ describe('sendTraces', () => {
       assert.equal(collector.received[0]?.spans[0]?.name, 'b');
       collector.isFull = true;
       const expected = {
-        code: 'TRACE_EXPORT',
-        message: 'the collector responded with gRPC status 8 full',
+        code: 'ResourceExhausted',
+        message: 'full',
       };
       await assert.rejects(sendTraces(address, REQUEST), expected);
     } finally {
@@ -38,15 +38,17 @@ describe('sendTraces', () => {
     }
   });
 
-  it('a closed port, an invalid address or a timeout -> TRACE_EXPORT', async () => {
-    const code = 'TRACE_EXPORT';
+  it('a closed port, an invalid address or a timeout -> the export fails', async () => {
+    const code = 'Unavailable';
     await assert.rejects(sendTraces(`127.0.0.1:${await freePort()}`, REQUEST), { code });
-    await assert.rejects(sendTraces('no address', REQUEST), { code });
+    await assert.rejects(sendTraces('no address', REQUEST), { code: 'CLIENT_ENDPOINT' });
     const silent = createServer().listen(0, '127.0.0.1');
     await new Promise((resolve) => silent.once('listening', resolve));
     const address = silent.address();
     assert.ok(typeof address === 'object' && address !== null);
-    await assert.rejects(sendTraces(`127.0.0.1:${address.port}`, REQUEST, 50), { code });
+    await assert.rejects(sendTraces(`127.0.0.1:${address.port}`, REQUEST, 50), {
+      code: /Unavailable|DeadlineExceeded/,
+    });
     silent.close();
   });
 });
