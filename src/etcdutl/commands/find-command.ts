@@ -61,5 +61,5 @@ function findByPrefix(commands: readonly Command[], word: string): Command | und
 }
 
 function isSimilar(word: string, name: string): boolean {
-  return name.startsWith(word) || editDistance(word, name) <= TYPING_ERRORS_MAX;
+  return name.startsWith(word) || editDistance(word, name, TYPING_ERRORS_MAX) !== undefined;
 }

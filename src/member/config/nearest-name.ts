@@ -1,4 +1,5 @@
 /** Finds "did you mean" suggestions for a mistyped name. */
+import levenshtein from 'damerau-levenshtein';
 
 /**
  * The name closest to `word`; undefined if none is within an edit distance of a third of its
@@ -9,8 +10,8 @@ export function nearestName(word: string, names: Iterable<string>): string | und
   let nearest: string | undefined;
   let minDistance = Math.floor(target.length / 3) + 1;
   for (const name of names) {
-    const distance = editDistance(target, normalize(name));
-    if (distance >= minDistance) continue;
+    const distance = editDistance(target, normalize(name), minDistance - 1);
+    if (distance === undefined) continue;
     nearest = name;
     minDistance = distance;
   }
@@ -22,22 +23,17 @@ function normalize(name: string): string {
 }
 
 /**
- * The edit distance between two texts, or two lists of words. An insertion, a deletion, a
- * replacement and a swap of neighbours count as one edit each.
+ * The edit distance between two texts, or two lists of words; undefined if it exceeds `max`. An
+ * insertion, a deletion, a replacement and a swap of neighbours count as one edit each.
  */
-export function editDistance(a: ArrayLike<string>, b: ArrayLike<string>): number {
-  let previous: number[] = [];
-  let row = Array.from({ length: b.length + 1 }, (_, column) => column);
-  for (let line = 1; line <= a.length; line++) {
-    const next = [line];
-    for (let column = 1; column <= b.length; column++) {
-      const replaced = (row[column - 1] ?? 0) + (a[line - 1] === b[column - 1] ? 0 : 1);
-      const isSwap = a[line - 1] === b[column - 2] && a[line - 2] === b[column - 1];
-      const swapped = isSwap ? (previous[column - 2] ?? 0) + 1 : replaced;
-      next.push(Math.min(replaced, swapped, (row[column] ?? 0) + 1, (next[column - 1] ?? 0) + 1));
-    }
-    previous = row;
-    row = next;
-  }
-  return row[b.length] ?? 0;
+export function editDistance(
+  a: ArrayLike<string>,
+  b: ArrayLike<string>,
+  max: number,
+): number | undefined {
+  // The library allocates the square of the longer length, and a user's input can be long.
+  if (Math.abs(a.length - b.length) > max) return undefined;
+  // It uses only `length` and indexes, which lists have too.
+  const { steps } = levenshtein(a as string, b as string);
+  return steps <= max ? steps : undefined;
 }

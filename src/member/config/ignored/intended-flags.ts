@@ -99,14 +99,12 @@ const TYPOS_MAX = 2;
 function typoRank(words: readonly string[], target: readonly string[]): number | undefined {
   const [given, meant] = [words.join(''), target.join('')];
   const allowed = meant.length < 7 ? 0 : meant.length < 16 ? 1 : TYPOS_MAX;
-  if (Math.abs(given.length - meant.length) > allowed) return undefined;
-  const typos = editDistance(given, meant);
-  return typos <= allowed ? typos : undefined;
+  return editDistance(given, meant, allowed);
 }
 
 /** For a name of three or more words: one missing or extra word ranks before a different one. */
 function wordRank(words: readonly string[], target: readonly string[]): number | undefined {
-  if (target.length < 3 || editDistance(words, target) !== 1) return undefined;
+  if (target.length < 3 || editDistance(words, target, 1) !== 1) return undefined;
   if (words.includes('peer') && !target.includes('peer')) return undefined;
   return TYPOS_MAX + (words.length === target.length ? 2 : 1);
 }

@@ -17,8 +17,6 @@ const KEY_SUFFIX_BYTES = 8;
 const TYPE_PUT = 1;
 /** The entries to merge before yielding to the event loop: a few milliseconds of work. */
 const ENTRIES_PER_TURN = 8192;
-/** LevelDB ends a block with the entry that takes it beyond 4 KiB. */
-const USUAL_BLOCK_BYTES_MAX = 8192;
 
 /** The arguments are valid only during the call. */
 export type RowVisitor = (key: Uint8Array, value: Uint8Array) => void;
@@ -74,7 +72,6 @@ class SortedRun {
   readonly #files: FileHandle[];
   readonly #prefix: number;
   readonly #entries = new BlockEntries();
-  readonly #blockBuffer = new Uint8Array(USUAL_BLOCK_BYTES_MAX);
   #table: Uint8Array = EMPTY_BYTES;
   /** The unread blocks of the current table, in reverse order. */
   #blocks: Block[] = [];
@@ -99,7 +96,7 @@ class SortedRun {
       while (entries.next()) if (entries.key[0] === this.#prefix) return true;
       const block = this.#blocks.pop();
       if (block === undefined) return false;
-      entries.start(blockContents(this.#table, block, this.#blockBuffer));
+      entries.start(blockContents(this.#table, block));
     }
   }
 

@@ -6,12 +6,13 @@
  * Each block is followed by its compression type and a checksum. The footer locates the metaindex
  * and the index, and the index locates the data blocks.
  */
+
+import { uncompress } from 'snappyjs';
 import { defined } from '../../../base/assert.ts';
-import { EMPTY_BYTES, equalBytes, readU32Le } from '../../../base/bytes.ts';
+import { equalBytes, readU32Le } from '../../../base/bytes.ts';
 import { Reader, WireError } from '../../../pb/index.ts';
 import { BlockEntries } from './block-entries.ts';
 import { maskedCrc } from './log-records.ts';
-import { uncompress } from './snappy.ts';
 
 const FOOTER_BYTES = 48;
 const MAGIC = Uint8Array.of(0x57, 0xfb, 0x80, 0x8b, 0x24, 0x75, 0x47, 0xdb);
@@ -78,18 +79,14 @@ export function dataBlocks(table: Uint8Array): Block[] {
 
 function indexedBlocks(table: Uint8Array, index: Block): Block[] {
   const entries = new BlockEntries();
-  entries.start(blockContents(table, index, EMPTY_BYTES));
+  entries.start(blockContents(table, index));
   const blocks: Block[] = [];
   while (entries.next()) blocks.push(readBlock(new Reader(entries.value)));
   return blocks;
 }
 
-/** The uncompressed bytes of an intact block. They may be a view of `table` or of `buffer`. */
-export function blockContents(
-  table: Uint8Array,
-  { start, end }: Block,
-  buffer: Uint8Array,
-): Uint8Array {
+/** The uncompressed bytes of an intact block. They may be a view of `table`. */
+export function blockContents(table: Uint8Array, { start, end }: Block): Uint8Array {
   const stored = table.subarray(start, end);
-  return table[end] === SNAPPY ? uncompress(stored, buffer) : stored;
+  return table[end] === SNAPPY ? uncompress(stored) : stored;
 }

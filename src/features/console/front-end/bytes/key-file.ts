@@ -1,13 +1,8 @@
-/** Export files, in the format of `etcdctl get --write-out=json`: keys and values are base64. */
+/** Reads the files that `key-export.ts` and `etcdctl get --write-out=json` write. Loaded at the first import. */
 import { syntaxErrorIn, type TextPosition } from './json-syntax.ts';
+import type { KeyRecord } from './key-export.ts';
 import type { Bytes } from './text.ts';
 import { readable } from './value.ts';
-
-export interface KeyRecord {
-  readonly key: Bytes;
-  readonly value: Bytes;
-  readonly lease: bigint;
-}
 
 export interface ImportedRecord extends KeyRecord {
   /** Why the record may not be what the file's author meant. */
@@ -31,15 +26,6 @@ export class KeyFileError extends Error {
     super(JSON.stringify(fault));
     this.fault = fault;
   }
-}
-
-export function keyFileOf(rows: readonly KeyRecord[], revision: number): string {
-  const kvs = rows.map(({ key, value, lease }) => ({
-    key: btoa(key),
-    value: btoa(value),
-    ...(lease !== 0n && { lease: String(lease) }),
-  }));
-  return `${JSON.stringify({ header: { revision }, kvs, count: kvs.length }, undefined, 1)}\n`;
 }
 
 type Fields = Readonly<Record<string, unknown>>;

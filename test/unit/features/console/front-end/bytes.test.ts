@@ -5,10 +5,8 @@ import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import { parse, stringify } from 'yaml';
 import { hasConflictMarkers } from '../../../../../src/features/console/front-end/bytes/changes.ts';
-import {
-  keyFileOf,
-  readKeyFile,
-} from '../../../../../src/features/console/front-end/bytes/key-file.ts';
+import { keyFileOf } from '../../../../../src/features/console/front-end/bytes/key-export.ts';
+import { readKeyFile } from '../../../../../src/features/console/front-end/bytes/key-file.ts';
 import {
   kubernetesObject,
   yamlOf,
@@ -194,6 +192,9 @@ describe('console: bytes', () => {
   it('a malformed key file -> the error and its position', () => {
     for (const [text, fault] of [
       ['{"kvs":[\n {"key":x}]}', { kind: 'syntax', line: 2, column: 9 }],
+      ['{"kvs":[1,]} x', { kind: 'syntax', line: 1, column: 11 }],
+      ['{\r\n// a\n}', { kind: 'syntax', line: 2, column: 1 }],
+      ['{"kvs":', { kind: 'syntax', line: 1, column: 8 }],
       ['[]', { kind: 'noKeys' }],
       ['{"kvs":[{"key":"YQ=="},{"key":"/a b!"}]}', { kind: 'base64', path: 'kvs[1].key' }],
       ['{"kvs":[{"key":"YQ==","value":"on"}]}', { kind: 'base64', path: 'kvs[0].value' }],

@@ -5,8 +5,8 @@ import { latin1 } from '../../../../../base/bytes.ts';
 import { call, UserError } from '../../api/calls.ts';
 import { change, type KeyChange, unusableLeases } from '../../api/keys.ts';
 import { mayWriteBelow, session } from '../../api/session.ts';
+import { useLoad } from '../../api/use-load.ts';
 import { hasConflictMarkers } from '../../bytes/changes.ts';
-import { syntaxErrorIn } from '../../bytes/json-syntax.ts';
 import { type Bytes, bytesOf, shown, typed } from '../../bytes/text.ts';
 import {
   FORMATTED_BYTES,
@@ -88,10 +88,12 @@ function syntaxOf(text: string): ValueKind {
 }
 
 function Hint({ text, draft }: { text: string; draft: Draft }) {
+  const syntax = useLoad(() => import('../../bytes/json-syntax.ts'), []).result?.data;
   if (draft.isMerged === true && hasConflictMarkers(text))
     return <p class="box warn">{t.conflictMarkers}</p>;
   if (isJson(text) || !(isJson(draft.was?.value ?? '') || syntaxOf(text) === 'json')) return null;
-  const { line, column } = syntaxErrorIn(text);
+  if (syntax === undefined) return null;
+  const { line, column } = syntax.syntaxErrorIn(text);
   return <p class="box warn">{t.invalidJson(line, column)}</p>;
 }
 

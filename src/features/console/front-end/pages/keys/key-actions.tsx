@@ -6,7 +6,7 @@ import { UserError } from '../../api/calls.ts';
 import { etcdctl } from '../../api/commands.ts';
 import { type KeyChange, unusableLeases } from '../../api/keys.ts';
 import { mayWriteBelow, session } from '../../api/session.ts';
-import { type KeyRecord, keyFileOf } from '../../bytes/key-file.ts';
+import { type KeyRecord, keyFileOf } from '../../bytes/key-export.ts';
 import { isKubernetes } from '../../bytes/kubernetes-signature.ts';
 import { type Bytes, shown } from '../../bytes/text.ts';
 import type { Action } from '../../parts/actions.ts';
