@@ -29,6 +29,19 @@ export interface ShadowOptions {
   readonly outputDirectory?: string | undefined;
 }
 
+/**
+ * What keeps a member from starting on the original directory while the shadow reads its files. A
+ * member's LevelDB needs the write lock on the file `LOCK`.
+ *
+ * - `held`: this process holds a read lock on that file, which needs no write access.
+ * - `delegated`: read locks are unavailable here. The shadow links to that file, so that its own
+ *   LevelDB takes the write lock.
+ * - `none`: there is no such file, or read locks are unavailable and the file is read-only.
+ */
+type OriginalLock =
+  | { readonly kind: 'held'; readonly descriptor: number }
+  | { readonly kind: 'delegated' | 'none' };
+
 const LOCK = 'LOCK';
 const COPIED = /^(?:CURRENT|MANIFEST-\d+|\d+\.log)$/;
 const TABLE = /^\d+\.ldb$/;
@@ -45,12 +58,12 @@ export async function openShadowBackend(
   mode: 'create' | 'existing',
   { files, outputDirectory }: ShadowOptions,
 ): Promise<PackedBackend> {
-  const lock = mode === 'existing' ? lockShared(directory) : 'none';
+  const lock: OriginalLock = mode === 'existing' ? lockOriginal(directory) : { kind: 'none' };
   let scratch: ScratchDirectory | undefined;
   let isReleased = false;
   const release = (): void => {
     scratch?.remove();
-    if (typeof lock === 'number' && !isReleased) fs.closeSync(lock);
+    if (lock.kind === 'held' && !isReleased) fs.closeSync(lock.descriptor);
     isReleased = true;
   };
   try {
@@ -58,7 +71,7 @@ export async function openShadowBackend(
     const parents = temporaryDirectories().concat(outputDirectory ?? []);
     const prepare = (path: string): void => {
       fill?.(path);
-      if (lock === 'by LevelDB') linkOrCopy(resolve(directory, LOCK), join(path, LOCK));
+      if (lock.kind === 'delegated') linkOrCopy(resolve(directory, LOCK), join(path, LOCK));
     };
     // In a container, the data directory may be all that is writable.
     scratch = ScratchDirectory.create(parents, prepare, resolve(directory, '../../..'));
@@ -84,28 +97,25 @@ async function loadShadow(
   return PackedBackend.load(directory, { entries, machine: shadowMachine(shadow) }, options);
 }
 
-/**
- * Takes a read lock, which needs no write access, and conflicts with the write lock of a member's
- * LevelDB. Returns its descriptor. Where the addon or this kind of lock is missing, the shadow's
- * LevelDB has to lock the original file, if it may.
- */
-function lockShared(directory: string): number | 'by LevelDB' | 'none' {
+/** Throws if a member is running. With a `delegated` lock, the shadow's LevelDB finds that out later. */
+function lockOriginal(directory: string): OriginalLock {
   const path = join(directory, LOCK);
   let descriptor: number;
   try {
     descriptor = fs.openSync(path, 'r');
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
-    if (code === 'ENOENT') return 'none';
+    if (code === 'ENOENT') return { kind: 'none' };
     // On Windows, LevelDB locks the file by opening it exclusively.
     throw code === 'EBUSY' ? lockedError(directory, error) : asFileError('open', path, error);
   }
   try {
     const { tryLock } = requirePackage('fs-native-extensions') as LockAddon;
-    if (tryLock(descriptor, { shared: true })) return descriptor;
+    if (tryLock(descriptor, { shared: true })) return { kind: 'held', descriptor };
   } catch {
+    // The addon is missing, or the file system lacks this kind of lock.
     fs.closeSync(descriptor);
-    return isWritable(path) ? 'by LevelDB' : 'none';
+    return { kind: isWritable(path) ? 'delegated' : 'none' };
   }
   fs.closeSync(descriptor);
   throw lockedError(directory);

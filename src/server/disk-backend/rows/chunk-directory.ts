@@ -9,7 +9,7 @@
 import { assert } from '../../../base/assert.ts';
 import { compareBytes } from '../../../base/bytes.ts';
 import type { ChunkAddress } from './chunk-address.ts';
-import { DirectoryPage, rankOf } from './directory-page.ts';
+import { DirectoryPage, prefixOf } from './directory-page.ts';
 
 const PAGE_CHUNKS = 2048;
 
@@ -50,7 +50,7 @@ export class ChunkDirectory {
   addressesIn(span: ChunkSpan): Iterator<ChunkAddress> {
     const snapshot = new ChunkDirectory(this.#pageChunks);
     snapshot.#pages = [...this.#pages];
-    for (const page of this.#pages) page.isFrozen = true;
+    for (const page of this.#pages) page.isShared = true;
     return snapshot.#addresses(span);
   }
 
@@ -178,7 +178,7 @@ export class ChunkDirectory {
 
   #writablePage(index: number): DirectoryPage {
     const page = this.#pages[index] as DirectoryPage;
-    return page.isFrozen ? (this.#pages[index] = page.thawed()) : page;
+    return page.isShared ? (this.#pages[index] = page.copy()) : page;
   }
 
   #indexOf(number: number): number {
@@ -204,16 +204,16 @@ export class ChunkDirectory {
   #lastUpTo(key: Uint8Array): number {
     const pages = this.#pages;
     const last = pages.at(-1);
-    const rank = rankOf(key);
+    const prefix = prefixOf(key);
     // Fast path: loading at startup and nearly all commits only append.
-    if (last === undefined || last.compare(last.count - 1, key, rank) <= 0) return this.size - 1;
+    if (last === undefined || last.compare(last.count - 1, key, prefix) <= 0) return this.size - 1;
     let low = 0;
     for (let high = pages.length; high - low > 1; ) {
       const middle = (low + high) >>> 1;
-      if ((pages[middle] as DirectoryPage).compare(0, key, rank) <= 0) low = middle;
+      if ((pages[middle] as DirectoryPage).compare(0, key, prefix) <= 0) low = middle;
       else high = middle;
     }
-    return low * this.#pageChunks + (pages[low] as DirectoryPage).lastUpTo(key, rank);
+    return low * this.#pageChunks + (pages[low] as DirectoryPage).lastUpTo(key, prefix);
   }
 
   #chunksOf(file: number): number[] {

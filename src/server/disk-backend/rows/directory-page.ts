@@ -1,52 +1,62 @@
-/** A page of the chunk directory: consecutive entries in typed arrays, about 40 bytes each. */
+/**
+ * One page of the sorted list in `chunk-directory.ts`. An _entry_ maps the key of a chunk's first row
+ * to the chunk's address in a row file; `at` is always an entry's position in the page.
+ *
+ * Entries are stored in typed arrays instead of objects, and take about 40 bytes each. The entry of
+ * a removed chunk stays as a tombstone, so that a removal moves no other entry.
+ */
 import type { ChunkAddress } from './chunk-address.ts';
 
 /**
- * The 32-bit fields of an entry. `KEY` has the key's offset, and its length in the lowest byte. A
- * `LENGTH` of 0 marks a removed chunk.
+ * The five 32-bit words of an entry. `KEY` locates the key in `#keys`: its offset in the upper 24
+ * bits, and its length in the lower 8. The others are a `ChunkAddress`; a tombstone's `LENGTH` is 0.
  */
 const [KEY, FILE, OFFSET, LENGTH, CRC] = [0, 1, 2, 3, 4];
 const ENTRY_WORDS = 5;
 /** The length of an encoded revision, which nearly every key is. */
 const USUAL_KEY_BYTES = 17;
 
-/** A number that never falls as keys ascend: their first eight bytes, which are the main revision, up to 2^32 - 1. */
-export function rankOf(key: Uint8Array): number {
-  let rank = 0;
+/**
+ * A key's first eight bytes (its main revision) as a number, capped at 2^32 - 1. Keys with different
+ * prefixes sort as their prefixes do, so most comparisons need not read the keys.
+ */
+export function prefixOf(key: Uint8Array): number {
+  let prefix = 0;
   for (let at = 0; at < 8; at++) {
-    if (rank >= 2 ** 24) return 2 ** 32 - 1;
-    rank = 256 * rank + (at < key.length ? (key[at] as number) : 0);
+    if (prefix >= 2 ** 24) return 2 ** 32 - 1;
+    prefix = 256 * prefix + (at < key.length ? (key[at] as number) : 0);
   }
-  return rank;
+  return prefix;
 }
 
 export class DirectoryPage {
-  /** The number of entries, including those of removed chunks. */
+  /** The number of entries, including tombstones. */
   count = 0;
+  /** The number of tombstones. */
   removed = 0;
-  /** Whether a snapshot of the directory may read it, so that only a copy may be changed. */
-  isFrozen = false;
+  /** Copy-on-write: a snapshot of the directory may read this page, so changes go to a {@link copy}. */
+  isShared = false;
   /** A superset of the row files that hold this page's chunks. */
   readonly files: Set<number> = new Set();
   readonly #entries: Uint32Array;
-  /** The {@link rankOf} each key. They are adjacent, since a search's time goes to cache misses. */
-  readonly #ranks: Uint32Array;
-  /** Only appended to, so a view of a key stays valid. */
+  /** The {@link prefixOf} each key, in an array of their own, so that a search has few cache misses. */
+  readonly #prefixes: Uint32Array;
+  /** The bytes of all keys. Only appended to, so a view of a key stays valid. */
   #keys: Uint8Array;
-  #keysFill = 0;
+  #keyBytesUsed = 0;
 
   constructor(capacity: number, keys: Uint8Array = new Uint8Array(capacity * USUAL_KEY_BYTES)) {
     this.#entries = new Uint32Array(capacity * ENTRY_WORDS);
-    this.#ranks = new Uint32Array(capacity);
+    this.#prefixes = new Uint32Array(capacity);
     this.#keys = keys;
   }
 
-  /** A copy of a frozen page. It appends its keys to the same buffer, beyond those of the original. */
-  thawed(): DirectoryPage {
-    const copy = new DirectoryPage(this.#ranks.length, this.#keys);
+  /** A writable copy of a shared page. It appends its keys to the same buffer, beyond those of the original. */
+  copy(): DirectoryPage {
+    const copy = new DirectoryPage(this.#prefixes.length, this.#keys);
     copy.#entries.set(this.#entries.subarray(0, this.count * ENTRY_WORDS));
-    copy.#ranks.set(this.#ranks.subarray(0, this.count));
-    copy.#keysFill = this.#keysFill;
+    copy.#prefixes.set(this.#prefixes.subarray(0, this.count));
+    copy.#keyBytesUsed = this.#keyBytesUsed;
     copy.count = this.count;
     copy.removed = this.removed;
     for (const file of this.files) copy.files.add(file);
@@ -84,9 +94,9 @@ export class DirectoryPage {
   }
 
   /** Compares an entry's key with `key`, without allocating: a row lookup makes about 20 calls. */
-  compare(at: number, key: Uint8Array, rank: number = rankOf(key)): number {
-    const own = this.#ranks[at] as number;
-    if (own !== rank) return own < rank ? -1 : 1;
+  compare(at: number, key: Uint8Array, prefix: number = prefixOf(key)): number {
+    const own = this.#prefixes[at] as number;
+    if (own !== prefix) return own < prefix ? -1 : 1;
     const keys = this.#keys;
     const start = this.#word(at, KEY) >>> 8;
     const length = this.#word(at, KEY) & 0xff;
@@ -98,11 +108,11 @@ export class DirectoryPage {
   }
 
   /** The last entry whose key is at most `key`, or -1. */
-  lastUpTo(key: Uint8Array, rank: number): number {
+  lastUpTo(key: Uint8Array, prefix: number): number {
     let low = 0;
     for (let high = this.count; low < high; ) {
       const middle = (low + high) >>> 1;
-      if (this.compare(middle, key, rank) <= 0) low = middle + 1;
+      if (this.compare(middle, key, prefix) <= 0) low = middle + 1;
       else high = middle;
     }
     return low - 1;
@@ -114,14 +124,14 @@ export class DirectoryPage {
     const entry = at * ENTRY_WORDS;
     if (at < this.count) {
       entries.copyWithin(entry + ENTRY_WORDS, entry, this.count * ENTRY_WORDS);
-      this.#ranks.copyWithin(at + 1, at, this.count);
+      this.#prefixes.copyWithin(at + 1, at, this.count);
     }
-    this.#ranks[at] = rankOf(key);
+    this.#prefixes[at] = prefixOf(key);
     this.count++;
-    if (this.#keysFill + key.length > this.#keys.length) this.#growKeys(key.length);
-    this.#keys.set(key, this.#keysFill);
-    entries[entry + KEY] = (this.#keysFill << 8) | key.length;
-    this.#keysFill += key.length;
+    if (this.#keyBytesUsed + key.length > this.#keys.length) this.#growKeys(key.length);
+    this.#keys.set(key, this.#keyBytesUsed);
+    entries[entry + KEY] = (this.#keyBytesUsed << 8) | key.length;
+    this.#keyBytesUsed += key.length;
     this.#write(entry, address);
   }
 
