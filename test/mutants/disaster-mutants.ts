@@ -102,8 +102,8 @@ const MUTANTS: readonly Mutant[] = [
   {
     name: 'outvoted-cannot-vote',
     file: 'src/member/runtime/health/peer-health.ts',
-    text: 'this.report.diskWaitMs ??',
-    replacement: 'this.report.waitMs ??',
+    text: 'return this.report.diskWaitMs;',
+    replacement: 'return this.report.waitMs;',
     breaks: "keeps a hung leader whose successor needs an outvoted member's vote",
   },
   {

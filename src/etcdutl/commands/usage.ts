@@ -95,7 +95,7 @@ async function usageOfMember(call: CommandCall, query: UsageQuery): Promise<Usag
   } catch (error) {
     if (!(error instanceof RpcError && error.code === 'Unimplemented')) throw error;
     throw new CommandError(
-      'this member does not report its usage: it runs etcd, or etcd-ts before 0.8',
+      'this member does not report its usage: it runs etcd',
       ExitCode.error,
       'run "etcdctl snapshot save db", and then "etcdutl-ts usage db"',
     );

@@ -23,7 +23,7 @@ export interface PeerView {
   readonly receivedBytes: ReadonlyMap<string, number>;
   /** Before 3.7, etcd adds a member only while it is connected to all voters. */
   readonly needsAllVoters: boolean;
-  /** `etcd_ts_spare_voters`; undefined for etcd, and for etcd-ts up to 0.6.0. */
+  /** `etcd_ts_spare_voters`; undefined for etcd. */
   readonly spareVoters: number | undefined;
 }
 

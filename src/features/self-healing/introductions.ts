@@ -57,19 +57,20 @@ export class Introductions implements PeriodicTask {
     if (peer !== undefined && member.cluster.members.some(({ id }) => hexId(id) === peer.id))
       provenance.noteStarted(peer.id, peer.mountPoints);
     const { history, mountPoints } = provenance.record;
-    return JSON.stringify({
+    const report: MemberReport = {
       id: hexId(member.raft.id),
       hasData: hasSnapshot || member.raft.term > 1,
       history,
       isOutvoted: isOutvoted(member.verdict.current),
       mountPoints,
-      nonces: [],
       isCopy: provenance.isCopy('hashes'),
       isTrusted,
       term: member.raft.term,
       appliedIndex: member.raft.appliedIndex,
       revision: member.store.currentRevision,
       log: member.divergence.logExtent,
-    } satisfies MemberReport);
+    };
+    // 0.11.0 takes a report without `nonces` for silence.
+    return JSON.stringify({ ...report, nonces: [] });
   }
 }

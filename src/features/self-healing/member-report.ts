@@ -13,19 +13,18 @@ import { RpcError } from '../../grpc/index.ts';
 import { type ClusterMember, hexId } from '../../member/cluster/member.ts';
 import type { StateReport } from '../../member/runtime/divergence/hash-comparison.ts';
 import type { ProvenanceRecord } from '../../member/runtime/divergence/provenance.ts';
+import { isLogExtent } from '../../member/runtime/divergence/tied-states.ts';
 import type { CallPeer } from '../../member/runtime/peers/call-peer.ts';
 
 /** The response of a running member. */
 export interface MemberReport
   extends StateReport,
     Pick<ProvenanceRecord, 'history' | 'mountPoints'> {
-  /** Hex ID of the member that responds. Earlier versions omit it. */
-  readonly id?: string;
-  /** The member has seen an election, or was restored. Earlier versions omit it. */
-  readonly hasData?: boolean;
+  /** Hex ID of the member that responds. */
+  readonly id: string;
+  /** The member has seen an election, or was restored. */
+  readonly hasData: boolean;
   readonly term: Term;
-  /** Always empty. Earlier versions require the field. */
-  readonly nonces: readonly string[];
 }
 
 /**
@@ -38,8 +37,7 @@ export interface Introduction {
 }
 
 /**
- * - `unsupported`: the peer responded with 404. It is etcd, an earlier etcd-ts, or runs without
- *   auto-rejoin.
+ * - `unsupported`: the peer responded with 404. It is etcd, or runs without auto-rejoin.
  * - `stranger`: another member responded, as it can when an address is reused.
  * - `silent`: any other failure, or a response that is not a {@link MemberReport}. Nothing may be
  *   concluded from it.
@@ -48,6 +46,8 @@ export type ReportOutcome = MemberReport | 'unsupported' | 'stranger' | 'silent'
 
 /** The fields and types that {@link parseLike} requires of a response. */
 const MODEL: MemberReport = {
+  id: '',
+  hasData: false,
   history: '',
   isOutvoted: false,
   mountPoints: {},
@@ -56,7 +56,7 @@ const MODEL: MemberReport = {
   term: 0,
   appliedIndex: 0,
   revision: 0,
-  nonces: [],
+  log: { lastIndex: 0, syncedIndex: 0, installedIndex: 0 },
 };
 
 /**
@@ -71,8 +71,8 @@ export async function requestReport(
   try {
     const text = await callPeer(peer, 'report', own === undefined ? '' : JSON.stringify(own));
     const report = parseLike(MODEL, text);
-    const isStranger = peer.id !== 0n && report?.id !== undefined && report.id !== hexId(peer.id);
-    return isStranger ? 'stranger' : (report ?? 'silent');
+    if (report === undefined || !isLogExtent(report.log)) return 'silent';
+    return peer.id === 0n || report.id === hexId(peer.id) ? report : 'stranger';
   } catch (error) {
     return error instanceof RpcError && error.code === 'Unimplemented' ? 'unsupported' : 'silent';
   }

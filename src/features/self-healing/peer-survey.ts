@@ -101,7 +101,7 @@ export function noResponse({ silent }: Survey): string {
  * published client URLs are the evidence.
  */
 export function hasData({ cluster, report }: RunningPeer): boolean {
-  if (report !== undefined) return report.hasData ?? (report.term > 1 || report.revision > 1);
+  if (report !== undefined) return report.hasData;
   return cluster.members.some(hasPublished);
 }
 

@@ -11,12 +11,12 @@ export interface EmptyReport {
   readonly cluster: string;
   /** Set if `etcdutl-ts bootstrap` was run at this member. */
   readonly permitsBootstrap?: boolean;
-  /** Always empty. Earlier versions require the field. */
-  readonly nonce: string;
 }
 
 export function emptyReport(member: MemberId, cluster?: ClusterId): EmptyReport {
-  return { member: hexId(member), cluster: cluster === undefined ? '' : hexId(cluster), nonce: '' };
+  const report = { member: hexId(member), cluster: cluster === undefined ? '' : hexId(cluster) };
+  // 0.11.0 takes a report without `nonce` for silence.
+  return Object.assign(report, { nonce: '' });
 }
 
 /** Resolves to undefined unless `member` itself responds that it has no data. Never rejects. */
@@ -24,6 +24,9 @@ export async function emptyReportOf(
   member: MemberId,
   response: Promise<string>,
 ): Promise<EmptyReport | undefined> {
-  const report = parseLike(emptyReport(member), await response.catch(() => ''));
+  const report = parseLike<EmptyReport>(
+    { member: '', cluster: '' },
+    await response.catch(() => ''),
+  );
   return report?.member === hexId(member) ? report : undefined;
 }

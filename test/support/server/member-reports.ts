@@ -2,6 +2,8 @@ import type { MemberReport } from '../../../src/features/self-healing/member-rep
 
 /** The report of a healthy member with auto-repair. */
 export const REPORT: MemberReport = {
+  id: '2',
+  hasData: true,
   history: '',
   isOutvoted: false,
   mountPoints: {},
@@ -10,5 +12,5 @@ export const REPORT: MemberReport = {
   term: 2,
   appliedIndex: 10,
   revision: 5,
-  nonces: [],
+  log: { lastIndex: 10, syncedIndex: 10, installedIndex: 0 },
 };

@@ -175,7 +175,7 @@ groups:
         annotations:
           summary: A rate limit keeps rejecting requests.
           description: On {{ $labels.instance }}, the rule "{{ $labels.limit }}" rejects {{ $value | humanize }} requests per second.
-      # The second metric postpones the alert for a short-lived certificate. Members up to 0.6.0 lack it.
+      # The second metric postpones the alert for a short-lived certificate.
       - alert: EtcdTsCertificateExpiring
         expr: >-
           etcd_ts_certificate_expiry_timestamp_seconds - time() < 30 * 86400

@@ -301,7 +301,7 @@ export class DivergenceCheck implements PeriodicTask {
     for (const id of keeper.unequal) if (!responses.has(id)) keeper.unequal.delete(id);
     this.#unrefuted = round.unrefuted.map(({ id }) => id);
     // No copy is confirmed while any member is in a tie: summaries could be equal by coincidence.
-    const isTied = [...responses.values()].some(({ undecided = [] }) => undecided.length > 0);
+    const isTied = [...responses.values()].some(({ undecided }) => undecided.length > 0);
     if (comparison.isConfirmed && keeper.trust === 'trusted' && !isTied)
       this.#ports.provenance.confirmCopy('summaries', own.index);
     keeper.record(comparison, {});

@@ -29,7 +29,7 @@ export interface StateReport extends Progress {
    * This does not prove its data correct. Always true without auto-repair.
    */
   readonly isTrusted: boolean;
-  readonly log?: LogExtent;
+  readonly log: LogExtent;
 }
 
 export type RequestReport = (

@@ -85,7 +85,7 @@ export class SummaryRound {
 
   #sightings({ differing }: Judgement): Map<string, Sighting> {
     return new Map(
-      [...this.responses.values()].map(({ id, appliedIndex, log, isDiverged, undecided = [] }) => {
+      [...this.responses.values()].map(({ id, appliedIndex, log, isDiverged, undecided }) => {
         const reportsTie = undecided.includes(hexId(this.own.id));
         const differs = differing.includes(id);
         return [hexId(id), { appliedIndex, log, differs, isOutvoted: isDiverged, reportsTie }];

@@ -6,7 +6,7 @@ import { type ClusterMember, hexId } from '../../cluster/member.ts';
 import type { CallPeer } from '../peers/call-peer.ts';
 import { type Standing, standingOf } from './judge.ts';
 import type { Summary } from './summary-history.ts';
-import { type LogExtent, type TiedStates } from './tied-states.ts';
+import { isLogExtent, type LogExtent, type TiedStates } from './tied-states.ts';
 
 export interface SummaryResponse {
   /** The responder's ID in hex. Another member can respond if an address is reused. */
@@ -21,16 +21,13 @@ export interface SummaryResponse {
   readonly lastIndex?: LogIndex | undefined;
   /** Whether the responder has found that its state differs from that of a quorum. */
   readonly isDiverged: boolean;
-  /**
-   * Whether the responder's state is an unconfirmed copy. Version 0.7 omits this field, and counts
-   * as independent.
-   */
-  readonly isCopy?: boolean;
+  /** Whether the responder's state is an unconfirmed copy. */
+  readonly isCopy: boolean;
   /** The IDs, in hex, of the voters with which the responder is in a tie. */
-  readonly undecided?: readonly string[];
-  /** The states of those voters, and the responder's log indexes. Versions up to 0.9 omit both. */
-  readonly undecidedStates?: TiedStates | undefined;
-  readonly log?: LogExtent;
+  readonly undecided: readonly string[];
+  /** The states of those voters. 0.11.0 omits the field until it has recorded a finding. */
+  readonly undecidedStates?: TiedStates;
+  readonly log: LogExtent;
 }
 
 export interface PeerSummary extends Omit<SummaryResponse, 'id'> {
@@ -46,10 +43,12 @@ export async function requestSummary(
 ): Promise<PeerSummary | 'unsupported' | undefined> {
   try {
     const response = JSON.parse(await callPeer(peer, 'summary', String(index))) as SummaryResponse;
-    const { summary, appliedIndex, lastIndex = 0, isDiverged, isCopy = false } = response;
+    const { summary, appliedIndex, lastIndex = 0, isDiverged, isCopy } = response;
     const fields = summary === undefined ? [] : [summary.revision, summary.keys, summary.digest];
     const isValid =
-      Array.isArray(response.undecided ?? []) &&
+      typeof isCopy === 'boolean' &&
+      Array.isArray(response.undecided) &&
+      isLogExtent(response.log) &&
       [appliedIndex, lastIndex, ...fields].every(Number.isInteger);
     if (!isValid || response.id !== hexId(peer.id)) return undefined;
     return { ...response, id: peer.id, standing: standingOf(isDiverged, isCopy) };

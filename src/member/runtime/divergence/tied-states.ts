@@ -15,6 +15,11 @@ export interface LogExtent {
   readonly installedIndex: LogIndex;
 }
 
+/** Validates the `log` of a peer's response. */
+export function isLogExtent(log: Partial<LogExtent> | null | undefined): boolean {
+  return [log?.lastIndex, log?.syncedIndex, log?.installedIndex].every(Number.isInteger);
+}
+
 /** The peer's side of a tie. The field names are on the wire, and in `provenance.json`. */
 export interface TiedState {
   /** The peer's applied index when the tie was found. */
@@ -23,14 +28,13 @@ export interface TiedState {
   readonly syncedIndex: LogIndex;
 }
 
-/** By the peer's ID in hex. The state is undefined until the peer has described its log. */
+/** By the peer's ID in hex. A tie that was stored without a state has none until the peer responds. */
 export type TiedStates = Readonly<Record<string, TiedState | undefined>>;
 
 /** What one comparison has shown of a peer. */
 export interface Sighting {
   readonly appliedIndex: LogIndex;
-  /** Versions up to 0.9 omit it. */
-  readonly log?: LogExtent | undefined;
+  readonly log: LogExtent;
   readonly differs: boolean;
   readonly isOutvoted?: boolean;
   /**
@@ -60,23 +64,13 @@ export function remainingTies(
 }
 
 export function isGone(state: TiedState | undefined, peer: Sighting): boolean {
-  const log = validLog(peer);
-  // Without log indexes, only an empty peer is known to have lost its state. A lower applied index
-  // proves nothing, since it can go back after a crash.
-  if (log === undefined) return peer.appliedIndex === 0;
+  const { log } = peer;
   if (state === undefined) return log.lastIndex === 0;
   const hasInstalled = log.installedIndex > state.appliedIndex && peer.reportsTie !== true;
   return hasInstalled || log.lastIndex < state.syncedIndex;
 }
 
-function stateOf(known: TiedState | undefined, peer: Sighting): TiedState | undefined {
-  const log = validLog(peer);
-  if (log === undefined) return known;
+function stateOf(known: TiedState | undefined, peer: Sighting): TiedState {
   const appliedIndex = known?.appliedIndex ?? peer.appliedIndex;
-  return { appliedIndex, syncedIndex: Math.min(appliedIndex, log.syncedIndex) };
-}
-
-function validLog({ log }: Sighting): LogExtent | undefined {
-  const indexes = [log?.lastIndex, log?.syncedIndex, log?.installedIndex];
-  return indexes.every(Number.isInteger) ? log : undefined;
+  return { appliedIndex, syncedIndex: Math.min(appliedIndex, peer.log.syncedIndex) };
 }

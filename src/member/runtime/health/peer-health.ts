@@ -80,12 +80,9 @@ export class PeerHealth {
     );
   }
 
-  /**
-   * The peer's longest recent disk wait. Undefined for etcd, and for a peer up to version 0.7 while
-   * it rejects clients.
-   */
+  /** The peer's longest recent disk wait. Undefined for etcd. */
   get diskWaitMs(): number | undefined {
-    return this.report.diskWaitMs ?? (this.rejectsClients ? undefined : this.report.waitMs);
+    return this.report.diskWaitMs;
   }
 
   /**

@@ -16,7 +16,7 @@ import { RowFile } from './row-file.ts';
 import type { RowFiles } from './row-files.ts';
 
 const NAME = /^([1-9][0-9]{0,8})\.keys$/;
-/** The checkpoint of the key index that 0.4.0 wrote. That release also starts without it. */
+/** The checkpoint of the key index that 0.4.0 wrote. */
 const OBSOLETE_NAMES = ['index.keys', 'index.tmp.keys'];
 /** Bytes of chunks that are read and converted in one event loop turn. */
 const STEP_BYTES = 512 * 1024;

@@ -97,7 +97,7 @@ export class SnapshotSender {
     }
   }
 
-  /** The row stream if the peer accepts it. etcd and older versions of etcd-ts do not. */
+  /** The row stream if the peer accepts it. etcd does not. */
   async #negotiate(url: MemberUrl, stop: AbortSignal): Promise<SnapshotFormat> {
     const request = this.#open({ url, method: 'GET', path: SNAPSHOT_PATH.rows }, stop);
     const stalled = new Timeout(this.#context, NEGOTIATION_TIMEOUT_MS, () => {

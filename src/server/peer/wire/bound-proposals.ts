@@ -1,6 +1,6 @@
 /**
  * A bound proposal is a MsgProp with a term (decision 0025). It must reach only a process that has
- * the feature: etcd can panic at one, and an earlier etcd-ts would ignore the term.
+ * the feature: etcd can panic at one.
  */
 import type { IncomingMessage } from 'node:http';
 import { type Message, MessageType } from '../../../pb/index.ts';

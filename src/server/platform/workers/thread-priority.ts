@@ -22,7 +22,6 @@ function mayBeKilled(): boolean {
   const { env } = process;
   if (env['INVOCATION_ID'] === undefined || /^Seccomp:\s+0$/m.test(processFile('status')))
     return false;
-  // Our unit declares its filter harmless. Installed units and drop-ins may have the older name.
-  const declared = [env['ETCDTS_SETPRIORITY_ALLOWED'], env['ETCDTS_MINCORE_ALLOWED']];
-  return !declared.includes('1') || declared.includes('0');
+  // Our unit declares its filter harmless.
+  return env['ETCDTS_SETPRIORITY_ALLOWED'] !== '1';
 }

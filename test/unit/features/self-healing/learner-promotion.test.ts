@@ -17,7 +17,7 @@ describe('checkLearnerState', () => {
     const check = (callPeer: () => Promise<string>) =>
       checkLearnerState(learner.id, { member, callPeer });
     const report = (isTrusted: boolean) => () =>
-      Promise.resolve(JSON.stringify({ ...REPORT, isTrusted }));
+      Promise.resolve(JSON.stringify({ ...REPORT, id: learner.id.toString(16), isTrusted }));
     const fail = (code: RpcError['code']) => () => Promise.reject(new RpcError(code, 'no'));
     assert.equal(await check(report(true)), undefined);
     assert.equal(await check(fail('Unimplemented')), undefined);

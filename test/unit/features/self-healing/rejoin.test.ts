@@ -122,7 +122,7 @@ async function start(scene: Scene) {
       if (name === 'join') seen.texts.add(`join ${text}`);
       if (peer === 'etcd') return fail('Unimplemented');
       const id = hexId(idOf(nameAt(to.peerURLs[0])));
-      const empty = { member: id, cluster: hexId(scene.proposed ?? DRAWN), nonce: '' };
+      const empty = { member: id, cluster: hexId(scene.proposed ?? DRAWN) };
       if (name === 'report')
         return Promise.resolve(
           JSON.stringify(peer === 'empty' ? empty : { ...REPORT, id, ...peer }),
@@ -176,8 +176,8 @@ describe('Rejoin: an empty member with auto-rejoin', () => {
   });
 
   it('HEAL-I5: does not bootstrap if a restored peer has not yet seen an election', async () => {
-    for (const a of [{ ...UNUSED, hasData: true }, { term: 1 }])
-      assert.equal((await start({ a, b: 'empty', hasLeader: false })).outcome, 'waits');
+    const a = { ...UNUSED, hasData: true };
+    assert.equal((await start({ a, b: 'empty', hasLeader: false })).outcome, 'waits');
   });
 
   it('HEAL-I5: a peer is down, or another has its address -> waits, and logs it', async () => {

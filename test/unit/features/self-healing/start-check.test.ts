@@ -38,7 +38,8 @@ it('requests in the WAL may be acknowledged writes -> the majority must have rea
     };
     const provenance = volatileProvenance();
     const ports = {
-      callPeer: async () => JSON.stringify({ ...REPORT, appliedIndex: 22, revision: 12 }),
+      callPeer: async ({ id }: { id: bigint }) =>
+        JSON.stringify({ ...REPORT, id: String(id), appliedIndex: 22, revision: 12 }),
       askPeers: async () => [2n, 3n].map((id) => ({ id, hash: { ...hashed, hash: 2 } })),
       provenance,
       entries: Array.from({ length: requests + 1 }, (_, at) =>

@@ -8,6 +8,9 @@ const peer = (id: bigint, more: object) => ({
   id,
   appliedIndex: 10,
   isDiverged: false,
+  isCopy: false,
+  undecided: [],
+  log: { lastIndex: 10, syncedIndex: 10, installedIndex: 0 },
   standing: 'independent' as const,
   ...more,
 });

@@ -7,6 +7,12 @@ import { SimScheduler } from '../../../../sim/sim-scheduler.ts';
 
 const A = { revision: 5, keys: 2, digest: 7 };
 const B = { ...A, keys: 3 };
+const USUAL = {
+  appliedIndex: 10,
+  isCopy: false,
+  undecided: [],
+  log: { lastIndex: 10, syncedIndex: 10, installedIndex: 0 },
+};
 const PEERS = [2n, 3n].map((id) => ({
   id,
   name: '',
@@ -31,7 +37,7 @@ async function settle(...peers: Peer[]): Promise<[number | undefined, number]> {
           const response = peers[Number(id) - 2]?.(nowMs());
           if (typeof response === 'string') resolve(response);
           else if (response !== undefined)
-            resolve(JSON.stringify({ id: String(id), appliedIndex: 10, ...response }));
+            resolve(JSON.stringify({ ...USUAL, id: String(id), ...response }));
         }),
     },
   );

@@ -24,7 +24,17 @@ const statesAfter = (next: (verdict: Verdict) => Verdict): string =>
 describe('the transitions of the verdict', () => {
   const confirmed = { isConfirmed: true, agreeing: [2n, 3n] };
   const lost = { differing: [2n], differingVoters: [2n] };
-  const outvotedPeer = new Map([['2', { appliedIndex: 1, differs: false, isOutvoted: true }]]);
+  const outvotedPeer = new Map([
+    [
+      '2',
+      {
+        appliedIndex: 1,
+        log: { lastIndex: 1, syncedIndex: 1, installedIndex: 0 },
+        differs: false,
+        isOutvoted: true,
+      },
+    ],
+  ]);
   const unchanged = 'trusted tied outvoted replaceable replaceable';
   const tieEnds = 'trusted trusted outvoted replaceable replaceable';
   const rows: [string, Partial<Comparison>, string][] = [

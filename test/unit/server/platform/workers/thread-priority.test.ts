@@ -40,10 +40,8 @@ it('thread priority: in a systemd unit, it stays unless the system call filter i
   const unit = { INVOCATION_ID: '1f' };
   const lowered = process.platform === 'linux' ? 1 : 0;
   assert.equal(await calls(2, unit), 0);
-  assert.equal(await calls(2, { ...unit, ETCDTS_MINCORE_ALLOWED: '1' }), lowered);
-  const declared = { ...unit, ETCDTS_SETPRIORITY_ALLOWED: '1' };
-  assert.equal(await calls(2, declared), lowered);
-  assert.equal(await calls(2, { ...declared, ETCDTS_MINCORE_ALLOWED: '0' }), 0);
+  assert.equal(await calls(2, { ...unit, ETCDTS_SETPRIORITY_ALLOWED: '1' }), lowered);
+  assert.equal(await calls(2, { ...unit, ETCDTS_SETPRIORITY_ALLOWED: '0' }), 0);
   assert.equal(await calls(0, unit), lowered);
   assert.equal(await calls(2, {}), lowered);
 });
