@@ -203,12 +203,14 @@ describe('console security', () => {
     await assert.rejects(member.call('Page', {}, { ca, cert: other.certificate, key: other.key }));
     assert.equal((await member.call('Page', {}, { ca, cert, key })).total, 74);
     // Browsers use HTTP/2. With `via`, the visitor is not local, so the address that it has reached decides.
-    const session = connect(member.url.replace('http', 'https'), { ca, cert, key });
+    const origin = member.url.replace('http', 'https');
+    const session = connect(origin, { ca, cert, key });
     const [path] = SCHEMA.methods['Page'] ?? [];
     const headers = {
       ':method': 'POST',
       ':path': `/${path}`,
       'content-type': 'application/json',
+      origin,
       via: 'a',
     };
     const [response] = await once(session.request(headers).end('{}'), 'response');

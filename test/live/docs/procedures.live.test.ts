@@ -113,13 +113,13 @@ describe('procedures with the production configuration', { skip, concurrency: 3 
       `curl --silent --fail http://10.0.0.1:2381/readyz
        if curl --silent --cacert ca.crt --cert root.crt --key root.key https://10.0.0.1:2380/version; then exit 1; fi
        if grep 'unknown key' *.log; then exit 1; fi`,
-      'crash 10.0.0.3; rm -r 10.0.0.3/var; start 10.0.0.3 etcd-ts',
+      'crash 10.0.0.3; rm -r 10.0.0.3/var/lib; start 10.0.0.3 etcd-ts',
       ALL_MIGRATED,
-      `crash 10.0.0.2; rm -r 10.0.0.2/var
+      `crash 10.0.0.2; rm -r 10.0.0.2/var/lib
        until etcdutl-ts member replace b; do sleep 1; done
        start 10.0.0.2 etcd-ts`,
       ALL_MIGRATED,
-      `crash "\${hosts[@]}"; rm -r 10.0.0.[23]/var
+      `crash "\${hosts[@]}"; rm -r 10.0.0.[23]/var/lib
        echo 'force-new-cluster: true' >>10.0.0.1/etc/etcd/etcd.yaml
        start 10.0.0.1 etcd-ts
        for member in b2 c3; do
@@ -130,7 +130,7 @@ describe('procedures with the production configuration', { skip, concurrency: 3 
       ALL_MIGRATED,
       `revision=$(etcdctl get / -w fields | awk '/"Revision"/ { print $3 }')
        until etcdutl-ts restore --backup-url mnt/backups/etcd --trial --to-revision $revision; do sleep 1; done
-       crash "\${hosts[@]}"; rm -r 10.*/var
+       crash "\${hosts[@]}"; rm -r 10.*/var/lib
        for member in a1 b2 c3; do
          host=10.0.0.\${member:1}
          etcdutl-ts restore --backup-url mnt/backups/etcd --data-dir $host/var/lib/etcd --name \${member:0:1} \\
