@@ -36,7 +36,7 @@ export class DisasterMonitor {
 
   constructor(catchUpEntries: number, ports: DisasterMonitorPorts) {
     this.#ports = ports;
-    this.#verdicts = new VerdictRules(ports.fail);
+    this.#verdicts = new VerdictRules(ports.fail, () => this.running, ports.nowMs);
     this.#catchUp = new CatchUpRules(catchUpEntries, ports.figures, ports.fail);
     this.agreement = new AgreementRules({ ...ports, replicas: this.#replicas });
   }
@@ -48,7 +48,7 @@ export class DisasterMonitor {
   /** To be called several times a second. */
   check(): void {
     this.agreement.check();
-    this.#verdicts.check(this.running, this.#ports.nowMs());
+    this.#verdicts.check();
   }
 
   replicaOn(machine: SimMachine): Replica | undefined {
