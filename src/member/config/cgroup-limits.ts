@@ -32,6 +32,8 @@ export interface MemoryPool {
   readonly sizeBytes: number;
   /** Includes the page cache, which the kernel can reclaim. May be negative. */
   readonly freeBytes: number;
+  /** Not read from a setting, so `--memory-budget` takes precedence. */
+  readonly isInferred?: boolean;
 }
 
 /** The cgroup and its ancestors that have a memory limit now. `ownBytes` is the least that they use. */
@@ -40,7 +42,8 @@ export function cgroupPools(read: ReadText, ownBytes: number): MemoryPool[] {
     const limit = lowest(['max', 'high'], (name) => Number(read(`${directory}/memory.${name}`)));
     const sizeBytes = limit === Infinity && at === 0 ? hiddenLimit(read) : limit;
     if (sizeBytes === Infinity) return [];
-    return [{ sizeBytes, usedBytes: statSum(read(`${directory}/memory.stat`), 'anon', 'shmem') }];
+    const usedBytes = statSum(read(`${directory}/memory.stat`), 'anon', 'shmem');
+    return [{ sizeBytes, usedBytes, isInferred: limit === Infinity }];
   });
   const v1 = directoriesOf('memory', read).flatMap((directory, at) => {
     const limit = lowest([directory], () => Number(read(`${directory}/memory.limit_in_bytes`)));
@@ -51,26 +54,27 @@ export function cgroupPools(read: ReadText, ownBytes: number): MemoryPool[] {
     const stat = read(`${directory}/memory.stat`);
     const inherited = lowest([stat], () => statSum(stat, 'hierarchical_memory_limit'));
     const usedBytes = statSum(stat, 'total_rss', 'total_shmem');
-    return [{ sizeBytes: Math.min(limit, inherited), usedBytes }];
+    return [{ sizeBytes: Math.min(limit, inherited), usedBytes, isInferred: false }];
   });
   return [...v2, ...v1]
     .filter(({ sizeBytes }) => sizeBytes !== Infinity)
-    .map(({ sizeBytes, usedBytes }) => ({
-      sizeBytes,
-      freeBytes: sizeBytes - Math.max(usedBytes, ownBytes),
+    .map(({ usedBytes, ...pool }) => ({
+      ...pool,
+      freeBytes: pool.sizeBytes - Math.max(usedBytes, ownBytes),
     }));
 }
 
 /**
  * A container in its own cgroup namespace cannot read the limit of its task or pod. But its page
- * cache reaches that limit first, and the kernel then reclaims from it directly. From then on, the
- * container's peak is all that it is known to be allowed. The host's root has no `memory.peak`.
+ * cache reaches that limit first, and the kernel then reclaims from it directly, whereas a host that
+ * is short of memory mostly uses kswapd. The container's peak is then all that it is known to be
+ * allowed. The host's root has no `memory.peak`.
  */
 function hiddenLimit(read: ReadText): number {
   const peakBytes = lowest([ROOT], () => Number(read(`${ROOT}/memory.peak`)));
-  const isLimited =
-    peakBytes !== Infinity && statSum(read(`${ROOT}/memory.stat`), 'pgscan_direct') > 0;
-  return isLimited ? peakBytes : Infinity;
+  if (peakBytes === Infinity) return Infinity;
+  const stat = read(`${ROOT}/memory.stat`);
+  return statSum(stat, 'pgscan_direct') > statSum(stat, 'pgscan_kswapd') ? peakBytes : Infinity;
 }
 
 function statSum(stat: string, ...names: readonly string[]): number {

@@ -27,7 +27,7 @@ import { SummaryHistory } from './summary-history.ts';
 import { SummaryRound } from './summary-round.ts';
 import type { SummaryResponse } from './summary-rpc.ts';
 import type { LogExtent } from './tied-states.ts';
-import { isOutvoted, ownStanding, tiedPeersOf, tiesOf } from './verdict.ts';
+import { type Comparison, isOutvoted, ownStanding, tiedPeersOf, tiesOf } from './verdict.ts';
 import { VerdictKeeper, type VerdictKeeperPorts } from './verdict-keeper.ts';
 
 /** The time between two comparisons. */
@@ -62,6 +62,13 @@ export class DivergenceCheck implements PeriodicTask {
   readonly #history = new SummaryHistory();
   /** The voters whose summary was equal in the last round, or that have none. */
   #unrefuted: readonly MemberId[] = [];
+  /** The peers that had no summary in the last round, such as etcd. */
+  #withoutSummary: readonly MemberId[] = [];
+  /**
+   * The peers whose summary differed while hashes confirmed this member with the help of a voter that
+   * has none. Summaries alone would start that tie again in each round.
+   */
+  #overruled: readonly MemberId[] = [];
   #dueMs = -Infinity;
   #reviewDueMs = -Infinity;
   #hasCaughtUp = false;
@@ -187,6 +194,9 @@ export class DivergenceCheck implements PeriodicTask {
     if (comparison.isConfirmed && keeper.outvotedBy.join() !== outvoters) return undefined;
     if (comparison.isConfirmed && requestReport !== undefined)
       provenance.confirmCopy('hashes', appliedIndex);
+    const { isConfirmed, agreeing } = comparison;
+    const needsHashes = isConfirmed && agreeing.some((id) => this.#withoutSummary.includes(id));
+    this.#overruled = [...keeper.unequal].filter((id) => needsHashes && !agreeing.includes(id));
     keeper.record(comparison, hashFields(comparison));
     return comparison;
   }
@@ -247,6 +257,7 @@ export class DivergenceCheck implements PeriodicTask {
     this.#remember(appliedIndex);
     this.#dueMs = -Infinity;
     this.#unrefuted = [];
+    this.#overruled = [];
     if (this.isCompared) this.hasNeverServed = false;
     this.#ports.provenance.update({ installedIndex: appliedIndex });
     this.keeper.stateReplaced();
@@ -277,10 +288,18 @@ export class DivergenceCheck implements PeriodicTask {
     await this.#review(round);
   }
 
+  #comparisonOf({ comparison }: SummaryRound): Comparison {
+    const differingVoters = comparison.differingVoters.filter(
+      (id) => !this.#overruled.includes(id),
+    );
+    return { ...comparison, differingVoters };
+  }
+
   /** To be called after each response. */
   #record(round: SummaryRound): void {
     const { keeper } = this;
-    const { comparison } = round;
+    const comparison = this.#comparisonOf(round);
+    this.#overruled = this.#overruled.filter((id) => !comparison.agreeing.includes(id));
     const found = comparison.differing.filter((id) => !keeper.unequal.has(id));
     if (found.length > 0 && comparison.outvotedBy.length === 0 && !keeper.isDiverged)
       this.#ports.logger.error(CONDITIONS.mismatch.log, {
@@ -294,12 +313,14 @@ export class DivergenceCheck implements PeriodicTask {
   }
 
   #finish(round: SummaryRound): void {
-    const { own, responses, comparison } = round;
+    const { own, responses } = round;
+    const comparison = this.#comparisonOf(round);
     const { keeper } = this;
     if (comparison.differing.length + comparison.outvotedBy.length > 0) this.mismatches++;
     // A peer that did not respond may be removed, or have the check turned off.
     for (const id of keeper.unequal) if (!responses.has(id)) keeper.unequal.delete(id);
     this.#unrefuted = round.unrefuted.map(({ id }) => id);
+    this.#withoutSummary = this.#unrefuted.filter((id) => !responses.has(id));
     // No copy is confirmed while any member is in a tie: summaries could be equal by coincidence.
     const isTied = [...responses.values()].some(({ undecided }) => undecided.length > 0);
     if (comparison.isConfirmed && keeper.trust === 'trusted' && !isTied)

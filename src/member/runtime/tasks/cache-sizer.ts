@@ -46,7 +46,9 @@ export interface HostMemory {
 export function cacheLimitOf(plan: MemoryPlan, reading: MemoryReading, cacheBytes: number): number {
   const { processBytes, machine } = reading;
   const floorBytes = plan.shares.valueCache;
-  const pools = [machine, ...reading.pools];
+  const pools = [machine, ...reading.pools].filter(
+    ({ isInferred }) => isInferred !== true || plan.source !== 'flag',
+  );
   if (plan.source !== 'default')
     pools.push({ sizeBytes: plan.budgetBytes, freeBytes: plan.budgetBytes - processBytes });
   const freeBytes = Math.min(

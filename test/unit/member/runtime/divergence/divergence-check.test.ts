@@ -17,10 +17,10 @@ const trustOf = (...machines: SimMachine[]) =>
   machines.map(({ member }) => member?.verdict.trust).join();
 const isCopy = ({ member }: SimMachine) => JSON.parse(member?.divergence.respond('0') ?? '').isCopy;
 
-function withoutProof({ host }: SimMachine): void {
+function without(name: string, { host }: SimMachine): void {
   let { services } = host;
   const respond = (rpc: string, text: string) =>
-    rpc === 'log-tail' ? undefined : services?.respond(rpc, text);
+    rpc === name ? undefined : services?.respond(rpc, text);
   Object.defineProperty(host, 'services', {
     get: () => services && { ...services, respond },
     set: (next) => {
@@ -35,13 +35,23 @@ async function tiedWithCopy() {
   const { sim, wrong, right, third, fill, lead } = cluster;
   await fill();
   await lead(right);
-  for (const machine of [wrong, third]) withoutProof(machine);
+  for (const machine of [wrong, third]) without('log-tail', machine);
   third.boot();
   await sim.pass(3000);
   wrong.crash('kill');
   await sim.run(() => trustOf(third) === 'tied', 30_000, 'a snapshot');
   return cluster;
 }
+
+it('DIVERGE-I6 hashes decide a tie with a voter that has no summary -> summaries do not renew it', async (t) => {
+  const { sim, right, third, boot } = await tied();
+  without('summary', third);
+  await boot(third);
+  await sim.run(() => trustOf(right) === 'trusted', 20_000, 'equal hashes');
+  const comparisons = t.mock.method(right.process.member.divergence, 'compareHashes');
+  await sim.pass(20_000);
+  assert.deepEqual([trustOf(right), comparisons.mock.callCount()], ['trusted', 0]);
+});
 
 describe('DIVERGE-I4 a verdict', () => {
   it('outlasts equal summaries, and ends when the KV hashes are equal', async () => {
@@ -165,7 +175,7 @@ describe('DIVERGE-I6 a tie', () => {
     const { sim, wrong, right, third, fill, lead, boot, lines } = await tied();
     await fill();
     await lead(wrong);
-    withoutProof(third);
+    without('log-tail', third);
     third.boot();
     await sim.pass(25_000);
     assert.deepEqual([lines('withholding a snapshot'), lines('sending snapshot')], [3, 0]);

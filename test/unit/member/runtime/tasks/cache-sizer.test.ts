@@ -56,6 +56,15 @@ describe('NODE-I47 the limit of the value cache', () => {
     assert.deepEqual(settledMib(planOf({ cgroupMib: 256 }), { otherMib: 64 }), [4]);
   });
 
+  it('a limit that is only inferred -> it counts, unless a budget is set', () => {
+    const files = {
+      '/sys/fs/cgroup/memory.peak': String(256 * MIB),
+      '/sys/fs/cgroup/memory.stat': 'pgscan_direct 1\n',
+    };
+    assert.deepEqual(settledMib(planOf(), { files }), [32]);
+    assert.deepEqual(settledMib(planOf({ flagMib: 1024 }), { files }), [237]);
+  });
+
   it('a budget above the machine or the cgroup -> those count', () => {
     const plan = planOf({ flagMib: 2048 });
     const files = { '/sys/fs/cgroup/memory.max': `${256 * MIB}\n` };
@@ -126,9 +135,9 @@ describe('the pools of cgroups', () => {
       '/sys/fs/cgroup/memory.peak': '900\n',
       '/sys/fs/cgroup/memory.stat': `anon 300\npgscan_kswapd 5\npgscan_direct ${scanned}\n`,
     });
-    assert.deepEqual(poolsOf(container(0)), []);
-    assert.deepEqual(poolsOf(container(1)), [[900, 600]]);
-    assert.deepEqual(poolsOf({ ...container(1), '/sys/fs/cgroup/memory.peak': '' }), []);
+    assert.deepEqual(poolsOf(container(5)), []);
+    assert.deepEqual(poolsOf(container(6)), [[900, 600]]);
+    assert.deepEqual(poolsOf({ ...container(6), '/sys/fs/cgroup/memory.peak': '' }), []);
   });
 
   it('v1 in a container -> also the limit of an ancestor that is not mounted', () => {
