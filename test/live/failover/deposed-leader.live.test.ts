@@ -65,13 +65,18 @@ async function readOnDeposedLeader(cluster: LiveCluster, links: PeerLinks): Prom
   // the response of `slow` to that heartbeat.
   slowLink.hold();
   await KV.put(cluster.client(old), KEY, Buffer.from('old'));
-  const first = read(cluster, slow);
-  await until('the follower retries', () =>
-    retriedContexts(slow).some((context) =>
-      slowLink.releaseBefore(readIndexMarker(oldId), context),
-    ),
-  );
-  assert.equal(await first, 'old', 'the response to the first request still counts');
+  let first: string | undefined;
+  void read(cluster, slow).then((result) => (first = result));
+  // If the follower has another read in flight, this one waits for it, and needs a second request.
+  let handled = 0;
+  await until('the first read ends', () => {
+    if (first !== undefined) return true;
+    const contexts = retriedContexts(slow).slice(handled);
+    if (contexts.some((context) => slowLink.releaseBefore(readIndexMarker(oldId), context)))
+      handled += contexts.length;
+    return false;
+  });
+  assert.equal(first, 'old', 'the response to the first request still counts');
 
   // A transfer replaces the leader long before CheckQuorum makes it step down, as a pause does.
   nextLink.hold();
