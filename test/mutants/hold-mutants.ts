@@ -32,7 +32,8 @@ export const HOLD_MUTANTS: readonly Mutant[] = [
     text: 'voters.filter(isOpen)',
     replacement: '[...new Set([...voters, ...tiedPeersOf(tiedWith(before))])].filter(isOpen)',
     breaks: 'a tie remains after the differing member has been removed',
-    preset: 'tie',
+    // In a cluster, the remaining voters' hashes end the tie too.
+    test: { file: 'unit/member/runtime/divergence/verdict', pattern: 'the peer is removed' },
   },
   {
     name: 'tie-outlives-state',

@@ -1,5 +1,6 @@
 /** The operator ends a tie by discarding the data of one side, and keeps that member. */
 
+import { tiesOf } from '../../../src/member/runtime/divergence/verdict.ts';
 import type { SimMachine } from '../cluster/sim-machine.ts';
 import { awaitEndOfHolds, whileWriting } from '../run/holds.ts';
 import { SimDisks } from '../sim-disks.ts';
@@ -47,6 +48,13 @@ export async function discardState(
   await context.start([wrong]);
   const replaced = monitor.running.find(({ machine }) => machine === wrong);
   if (replaced === undefined || replaced.isStopped || replaced.isReporting) return false;
+  // A log that still reaches the tie's index could have the tied state, which must not be overwritten.
+  const ties = context.serving.flatMap(({ member }) =>
+    Object.values(tiesOf(member.verdict.current)),
+  );
+  const { lastIndex } = replaced.member.raft;
+  if (how === 'roll back' && ties.some((tie) => tie !== undefined && tie.syncedIndex <= lastIndex))
+    return false;
   context.note(`remedy: ${how} a differing member`);
   await whileWriting(run, () => awaitEndOfHolds(run, () => machines));
   return true;
