@@ -10,7 +10,7 @@ import { run } from './processes.ts';
 
 const ROOT = join(dirname(fileURLToPath(import.meta.url)), '..', '..', '..');
 const SOURCE = join(ROOT, 'test', 'support', 'go-client');
-const GO_MINOR_MIN = 24;
+const GO_MINOR_MIN = 27;
 const BUILD_TIMEOUT_MS = 5 * 60 * 1000;
 const LOG_CHARACTERS_MAX = 4000;
 

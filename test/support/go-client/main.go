@@ -55,7 +55,7 @@ func watch(ctx context.Context, client *clientv3.Client) {
 	events := client.Watch(watching, "go/watched/", clientv3.WithPrefix(), clientv3.WithCreatedNotify())
 	<-events
 	const puts = 500
-	for at := 0; at < puts; at++ {
+	for at := range puts {
 		_, err := client.Put(ctx, fmt.Sprintf("go/watched/%d", at%10), "v")
 		check(err)
 	}
@@ -82,7 +82,7 @@ func locks(ctx context.Context, client *clientv3.Client) {
 	const holders = 5
 	held := 0
 	done := make(chan struct{})
-	for at := 0; at < holders; at++ {
+	for range holders {
 		go func() {
 			session, err := concurrency.NewSession(client)
 			check(err)
@@ -94,7 +94,7 @@ func locks(ctx context.Context, client *clientv3.Client) {
 			done <- struct{}{}
 		}()
 	}
-	for at := 0; at < holders; at++ {
+	for range holders {
 		<-done
 	}
 	fmt.Println("lock", held)

@@ -107,7 +107,7 @@ func (c *client) attempt(kind string, work func() error) {
 	defer c.mutex.Unlock()
 	at := len(c.report.Attempts)
 	c.report.Attempts = append(c.report.Attempts, attempt{Kind: kind, StartMs: time.Now().UnixMilli()})
-	c.spawn(func() {
+	c.running.Go(func() {
 		err := work()
 		c.mutex.Lock()
 		defer c.mutex.Unlock()
@@ -119,17 +119,9 @@ func (c *client) attempt(kind string, work func() error) {
 	})
 }
 
-func (c *client) spawn(work func()) {
-	c.running.Add(1)
-	go func() {
-		defer c.running.Done()
-		work()
-	}()
-}
-
 // Calls step at intervals, from the start of the fault until the cluster has recovered.
 func (c *client) repeat(step func(number int)) {
-	c.spawn(func() {
+	c.running.Go(func() {
 		<-c.scene.begun
 		// The first step falls into the shortest fault.
 		time.Sleep(repeatInterval / 2)

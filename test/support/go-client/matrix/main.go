@@ -38,11 +38,9 @@ func main() {
 	clients := make([]*client, len(p.Clients))
 	var starting sync.WaitGroup
 	for at, o := range p.Clients {
-		starting.Add(1)
-		go func() {
-			defer starting.Done()
+		starting.Go(func() {
 			clients[at] = startClient(s, o, fmt.Sprintf("%s%d/", p.Prefix, at))
-		}()
+		})
 	}
 	starting.Wait()
 	fmt.Println("ready")

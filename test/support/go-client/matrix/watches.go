@@ -27,7 +27,7 @@ func quietWatch(progress bool) func(*client) {
 		revision := c.scene.put(key, "")
 		must(c.Get(background, key))
 		c.watch(key, expectation{revision: revision, version: 1, progress: progress})
-		c.spawn(func() {
+		c.running.Go(func() {
 			<-c.scene.ended
 			c.scene.put(key, lastValue)
 		})

@@ -114,7 +114,7 @@ func (c *client) succeed(kind string, acquire func(context.Context) error) {
 		return err
 	})
 	<-watcher.created
-	c.spawn(func() {
+	c.running.Go(func() {
 		<-c.scene.ended
 		must(c.scene.control.Delete(background, holder))
 	})
