@@ -25,9 +25,7 @@ import {
 import { type Figure, mebibytes, tableText } from './table.ts';
 
 export type RealSizeResult =
-  | ClusterMaintenanceResult
-  | MemberMaintenanceResult
-  | KubernetesModelResult;
+  ClusterMaintenanceResult | MemberMaintenanceResult | KubernetesModelResult;
 
 const RESTART_ROWS: readonly Figure<MemberMaintenanceFigures>[] = [
   row('puts per second', 0, ({ puts }) => puts.perSecond),

@@ -24,7 +24,7 @@ const LIMITS = 'limits: [{prefix: /noisy/, requests-per-second: 100, range-keys-
 async function work(client: Session, number: number): Promise<number[]> {
   const key = Buffer.from(`/quiet/${number}`);
   const delays: number[] = [];
-  for (const endMs = performance.now() + PHASE_MS; performance.now() < endMs; ) {
+  for (const endMs = performance.now() + PHASE_MS; performance.now() < endMs;) {
     await pause(2 * QUIET_PAUSE_MS * Math.random());
     const sinceMs = performance.now();
     await (delays.length % 2 === 0

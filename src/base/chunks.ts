@@ -49,7 +49,7 @@ export class ChunkCutter<Chunk extends Sliceable<Chunk>> {
 
   #take(length: number, isWhole: boolean): Chunk[] {
     const taken: Chunk[] = [];
-    for (let left = length; left > 0 && !this.isDone; ) {
+    for (let left = length; left > 0 && !this.isDone;) {
       const chunk = this.#chunks[this.#next] as Chunk;
       const start = this.#taken;
       const end = isWhole ? chunk.length : Math.min(chunk.length, start + left);

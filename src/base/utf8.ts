@@ -16,7 +16,7 @@ export function utf8Text(bytes: Uint8Array): string | undefined {
 
 /** Yields each character of `bytes` as a string, and each invalid byte as a number. */
 export function* utf8Characters(bytes: Uint8Array): Generator<string | number, void, undefined> {
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const lead = bytes[at] as number;
     // The number of leading ones is the length of a sequence.
     const length = Math.clz32(~(lead << 24));

@@ -116,7 +116,7 @@ export class BboltCursor {
    */
   next(rowsMax: number): BboltRow[] {
     const rows: BboltRow[] = [];
-    for (let bytes = 0; rows.length < rowsMax && bytes < BATCH_BYTES_MAX; ) {
+    for (let bytes = 0; rows.length < rowsMax && bytes < BATCH_BYTES_MAX;) {
       const row = rowAt(this.#cursor);
       if (row === undefined) break;
       rows.push(row);

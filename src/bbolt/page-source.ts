@@ -27,7 +27,7 @@ export function bytesSource(bytes: Uint8Array): PageSource {
 /** Reads `length` bytes into a new buffer. Throws BBOLT_TRUNCATED if the file ends first. */
 export function readExactly(source: PageSource, position: number, length: number): Uint8Array {
   const bytes = new Uint8Array(length);
-  for (let filled = 0; filled < length; ) {
+  for (let filled = 0; filled < length;) {
     const read = source.read(bytes.subarray(filled), position + filled);
     if (read <= 0)
       throw new BboltError(

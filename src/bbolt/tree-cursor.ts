@@ -109,7 +109,7 @@ export class TreeCursor {
   /** Goes from the last node of the path down to a leaf. */
   #toLeaf(choose: (node: TreeNode) => number): void {
     const path = this.#path.splice(0);
-    for (let step = path.at(-1); step !== undefined && !step.node.isLeaf; ) {
+    for (let step = path.at(-1); step !== undefined && !step.node.isLeaf;) {
       if (path.length >= TREE_DEPTH_MAX) {
         throw new BboltError('BBOLT_DEPTH', `the B+tree is more than ${TREE_DEPTH_MAX} pages deep`);
       }

@@ -28,7 +28,7 @@ export interface Daemon {
 export async function runSubcommand(subcommand: Subcommand, host: CommandHost): Promise<Ending> {
   const path = [ROOT, subcommand];
   let words = host.argv.slice(1);
-  for (let command = subcommand; ; ) {
+  for (let command = subcommand; ;) {
     // Flags may come before the name of the command that they belong to.
     const at = plainWords(words, command.flags)[0];
     const next = command.commands.find(({ name }) => at !== undefined && name === words[at]);

@@ -12,7 +12,7 @@ export interface MessageBatch {
 
 /** Yields each message without its frame header, as a view into `frames`. */
 export function* messagesOf({ frames }: MessageBatch): Iterable<Uint8Array> {
-  for (let at = 0; at < frames.length; ) {
+  for (let at = 0; at < frames.length;) {
     const start = at + PREFIX_BYTES;
     at = start + readU32Be(frames, at + 1);
     yield frames.subarray(start, at);

@@ -237,7 +237,7 @@ export class Compactor {
   /** Removes the superseded revisions from the index. */
   async #compactIndex(compactRev: Revision): Promise<void> {
     const keysMax = this.#options.sliceKeysMax;
-    for (let from: Uint8Array | undefined = EMPTY_BYTES; from !== undefined; ) {
+    for (let from: Uint8Array | undefined = EMPTY_BYTES; from !== undefined;) {
       await this.#ports.yieldTurn();
       if (this.#isClosed) return;
       const slice = { from, keysMax };

@@ -45,7 +45,7 @@ export class HistoryReader {
   }
 
   #fromMemory(from: RevisionPair, to: Revision, collector: RowCollector): HistoryRow[] {
-    for (let next = from; ; ) {
+    for (let next = from; ;) {
       const part = { fromSub: next.sub, rowsMax: LONG_REVISION_ROWS };
       const rows = this.#ports.buffer.rowsInMemory(next.main, to, part);
       const last = rows[LONG_REVISION_ROWS - 1];

@@ -119,7 +119,7 @@ export class RemovalPass {
   /** Reads the rows with main revisions in [start, end). */
   async #scan(start: Revision, end: Revision): Promise<boolean> {
     const to = revisionKey(end, 0);
-    for (let from = revisionKey(start, 0); ; ) {
+    for (let from = revisionKey(start, 0); ;) {
       if (!(await this.#hasAmpleSpace())) await this.#waitForSpace();
       if (!this.#options.shouldContinue()) return false;
       const pausing = this.#isLongPass ? this.#ports.compactionPause() : undefined;

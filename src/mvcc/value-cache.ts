@@ -167,7 +167,7 @@ export class ValueCache {
   resize(bytesMax: number): boolean {
     this.#bytesMax = Math.min(Math.max(Math.floor(bytesMax), this.floorBytes), BYTES_MAX);
     const valuesMin = this.#values - STEP.values;
-    for (let swept = 0; this.#slabs.closedBytes > this.#closedBytesMax; ) {
+    for (let swept = 0; this.#slabs.closedBytes > this.#closedBytesMax;) {
       if (swept === STEP.evictedSlabs || this.#values <= valuesMin) {
         this.#stopGrowing();
         return false;
@@ -234,7 +234,7 @@ export class ValueCache {
     if (growth > this.#closedBytesMax) return NO_REF;
     try {
       if (growth > 0) this.#clean(CLEANED_PER_NEW_SLAB);
-      for (let swept = 0; !this.#fits(encoded.length); ) {
+      for (let swept = 0; !this.#fits(encoded.length);) {
         if (this.#slabs.clean()) continue;
         // Second chances are limited, so that one call takes bounded time.
         if (this.#sweep(swept < SPARED_SLABS_MAX)) swept++;

@@ -7,10 +7,7 @@ import { CodedError } from '../base/coded-error.ts';
  * - `RAFT_LOG_LOST`: this member no longer has entries that it acknowledged to the leader.
  */
 export type RaftErrorCode =
-  | 'RAFT_BOOT_INVALID'
-  | 'RAFT_CONF_UNSUPPORTED'
-  | 'RAFT_DIVERGED'
-  | 'RAFT_LOG_LOST';
+  'RAFT_BOOT_INVALID' | 'RAFT_CONF_UNSUPPORTED' | 'RAFT_DIVERGED' | 'RAFT_LOG_LOST';
 
 /**
  * Thrown when the disk or a peer has a state that correct Raft cannot produce. The member must

@@ -40,11 +40,7 @@ import {
  * - `last-voter`: the change would remove the last voter.
  */
 export type DropReason =
-  | 'no-leader'
-  | 'leader-transfer'
-  | 'log-full'
-  | 'conf-change-pending'
-  | 'last-voter';
+  'no-leader' | 'leader-transfer' | 'log-full' | 'conf-change-pending' | 'last-voter';
 
 /**
  * - `appended`: the entries are consecutive from `index`. Each was committed if the entry that is

@@ -15,11 +15,7 @@ import { type LeaderRole, NO_MEMBER } from './role.ts';
  * - `no-leader`, `leads-already`, `not-a-voter`: no transfer was started.
  */
 export type TransferOutcome =
-  | 'started'
-  | 'forwarded'
-  | 'no-leader'
-  | 'leads-already'
-  | 'not-a-voter';
+  'started' | 'forwarded' | 'no-leader' | 'leads-already' | 'not-a-voter';
 
 export function transferLeadership(state: RaftState, to: MemberId): TransferOutcome {
   const { leader, role } = state;

@@ -2,13 +2,7 @@
 import type { NodeView } from './node.ts';
 
 export type WriteAction =
-  | 'set'
-  | 'create'
-  | 'update'
-  | 'compareAndSwap'
-  | 'delete'
-  | 'compareAndDelete'
-  | 'expire';
+  'set' | 'create' | 'update' | 'compareAndSwap' | 'delete' | 'compareAndDelete' | 'expire';
 
 export interface TreeEvent {
   readonly action: WriteAction;

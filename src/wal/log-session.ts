@@ -50,7 +50,7 @@ export class LogSession {
    * unusable.
    */
   execute(commands: readonly LogCommand[], completed: (count: number) => void): void {
-    for (let start = 0; start < commands.length; ) {
+    for (let start = 0; start < commands.length;) {
       const command = commands[start] as LogCommand;
       let count = 1;
       if (command.kind === 'append') {

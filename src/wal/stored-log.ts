@@ -97,7 +97,7 @@ export class StoredLog {
       if (!limits.shouldContinue()) return false;
       const block = await SegmentBlock.read(this.#source, position);
       // What follows the anchor may be half written.
-      for (let isNewBlock = true; !this.#hasReached(anchor); ) {
+      for (let isNewBlock = true; !this.#hasReached(anchor);) {
         const at = { position: block.position, isNewBlock };
         const record = block.next();
         if (record === undefined) break;

@@ -221,7 +221,7 @@ function backendContract(name: string, place: (t: TestContext) => Promise<Open>)
       const scan = async (rowsMax: number): Promise<number[]> => {
         const cursor = backend.scan({ bucket: Bucket.key, isTransient: true });
         const found = [];
-        for (let rows = await cursor.next(rowsMax); rows.length > 0; ) {
+        for (let rows = await cursor.next(rowsMax); rows.length > 0;) {
           await backend.getMany(Bucket.key, [Uint8Array.of(0)]);
           for (const { key, value } of rows) {
             assert.ok(Buffer.alloc(value.length, key[0]).equals(value));

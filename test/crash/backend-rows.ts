@@ -39,7 +39,7 @@ function keysInChunk(files: SimDisks['files'], address: Buffer): Buffer[] {
   const file = Buffer.from(files.readFile(`${STATE_DIR}/1/${address.readUInt32LE(0)}.rows`));
   const start = address.readUInt32LE(4);
   const keys: Buffer[] = [];
-  for (let at = start; at < start + address.readUInt32LE(8); ) {
+  for (let at = start; at < start + address.readUInt32LE(8);) {
     const keyEnd = at + 5 + file.readUInt8(at);
     keys.push(file.subarray(at + 5, keyEnd));
     at = keyEnd + file.readUInt32LE(at + 1);

@@ -30,7 +30,7 @@ export function survivingLog(files: FileSystem): SurvivingLog {
   let crc: number | undefined;
   for (const path of segmentPaths(files)) {
     const bytes = files.readFile(path);
-    for (let start = 0; ; ) {
+    for (let start = 0; ;) {
       const record = recordAt(bytes, start);
       if (record === 'end') break;
       if (record === 'damaged') return { entries, frames };

@@ -66,7 +66,7 @@ interface FramedMessage {
 
 function messagesOf(body: Uint8Array): FramedMessage[] {
   const messages: FramedMessage[] = [];
-  for (let at = 0; at + 5 <= body.length; ) {
+  for (let at = 0; at + 5 <= body.length;) {
     const end = at + 5 + readU32Be(body, at + 1);
     if (end > body.length) break;
     messages.push({ flag: body[at] as number, bytes: body.subarray(at + 5, end) });

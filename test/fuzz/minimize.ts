@@ -28,7 +28,7 @@ export function minimized(script: Script, error: unknown): Script {
     }
   }
   for (let size = Math.ceil(small.steps.length / 2); size >= 1; size = size >> 1) {
-    for (let at = 0; at < small.steps.length; ) {
+    for (let at = 0; at < small.steps.length;) {
       const steps = without(small, at, at + size);
       if (steps.length < small.steps.length && fails({ ...small, steps })) {
         small = { ...small, steps };

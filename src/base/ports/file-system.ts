@@ -12,11 +12,7 @@
 import { CodedError } from '../coded-error.ts';
 
 export type FileErrorCode =
-  | 'FILE_NOT_FOUND'
-  | 'FILE_EXISTS'
-  | 'FILE_NO_SPACE'
-  | 'FILE_NO_PERMISSION'
-  | 'FILE_IO';
+  'FILE_NOT_FOUND' | 'FILE_EXISTS' | 'FILE_NO_SPACE' | 'FILE_NO_PERMISSION' | 'FILE_IO';
 
 /** Thrown when a file operation fails. The message names the operation and the path. */
 export class FileError extends CodedError<FileErrorCode> {

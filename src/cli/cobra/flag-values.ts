@@ -50,7 +50,7 @@ export interface ParsedFlags {
 export function parseFlags(words: readonly string[], flags: readonly CommandFlag[]): ParsedFlags {
   const given = new Map<string, string>();
   const args: string[] = [];
-  for (let at = 0; at < words.length; ) {
+  for (let at = 0; at < words.length;) {
     const word = words[at] ?? '';
     at++;
     if (word === '--') {

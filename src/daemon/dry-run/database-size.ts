@@ -98,7 +98,7 @@ async function* scan<T>(
 function readBatch(bucket: BboltBucket, from: Uint8Array): BboltRow[] {
   const cursor = bucket.rows(from);
   const rows: BboltRow[] = [];
-  for (let bytes = 0; rows.length < BATCH_ROWS && bytes < BATCH_BYTES; ) {
+  for (let bytes = 0; rows.length < BATCH_ROWS && bytes < BATCH_BYTES;) {
     const [row] = cursor.next(1);
     if (row === undefined) break;
     rows.push(row);

@@ -26,7 +26,7 @@ export function findCommand(
 ): FoundCommand {
   const path = [root];
   let rest = [...words];
-  for (let command = root; ; ) {
+  for (let command = root; ;) {
     const at = plainWords(rest, [...globalFlags, ...command.flags])[0];
     const next = at === undefined ? undefined : findByPrefix(command.commands, rest[at] ?? '');
     if (at === undefined || next === undefined) return { path, words: rest };

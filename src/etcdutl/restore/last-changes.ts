@@ -23,7 +23,7 @@ export interface Change {
  * because the state before it cannot be read. Rejects with RpcError.
  */
 export async function lastChanges(readHistory: ReadHistory, end: number): Promise<Change[]> {
-  for (let start = 1; start <= end; ) {
+  for (let start = 1; start <= end;) {
     const changes: Change[] = [];
     const revisions = new Map<string, number>();
     const compactRevision = await readHistory(start, end, ({ key, revision, isDelete }) => {

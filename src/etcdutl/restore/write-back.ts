@@ -40,13 +40,7 @@ const LEASE_GONE = 'lease not found';
  * - `failed`: the cluster rejected the write.
  */
 export type KeyOutcome =
-  | 'recreate'
-  | 'revert'
-  | 'delete'
-  | 'new'
-  | 'expired'
-  | 'conflict'
-  | 'failed';
+  'recreate' | 'revert' | 'delete' | 'new' | 'expired' | 'conflict' | 'failed';
 
 /**
  * Detects later deletions. A Compare on mod_revision 0 cannot tell a key that stayed absent from

@@ -159,7 +159,7 @@ export async function entriesOf(
 
 function decodeRecords(bytes: Uint8Array): ArchivedEntry[] {
   const entries: ArchivedEntry[] = [];
-  for (let at = 0; at + RECORD_HEAD_BYTES <= bytes.length; ) {
+  for (let at = 0; at + RECORD_HEAD_BYTES <= bytes.length;) {
     const end = at + RECORD_HEAD_BYTES + readU32Be(bytes, at + 16);
     const entry = Entry.decode(bytes.subarray(at + RECORD_HEAD_BYTES, end));
     entries.push({

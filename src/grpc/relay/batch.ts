@@ -198,7 +198,7 @@ export type RecordHandler = (
  */
 export function readBatch({ buffer }: Uint8Array, handle: RecordHandler): void {
   const words = new Int32Array(buffer);
-  for (let at = 0; at < words.length; ) {
+  for (let at = 0; at < words.length;) {
     const length = (words[at + 3] as number) >>> 0;
     const body = length === 0 ? EMPTY_BYTES : new Uint8Array(buffer, 4 * (at + HEAD_WORDS), length);
     handle(words[at] as RelayedKind, words[at + 1] as number, words[at + 2] as number, body);

@@ -41,7 +41,7 @@ export function decodeInternalResponse(bytes: Uint8Array): LeaseInfo | undefined
   const [response] = fieldsOf(bytes, RESPONSE_TAG);
   if (response === undefined) return undefined;
   const lease = { remainingTtlS: 0, grantedTtlS: 0, keys: fieldsOf(response, KEYS_TAG) };
-  for (const reader = new Reader(response); !reader.done; ) {
+  for (const reader = new Reader(response); !reader.done;) {
     const tag = reader.tag();
     if (tag === TTL_TAG) lease.remainingTtlS = reader.int64Counter();
     else if (tag === GRANTED_TTL_TAG) lease.grantedTtlS = reader.int64Counter();
@@ -52,7 +52,7 @@ export function decodeInternalResponse(bytes: Uint8Array): LeaseInfo | undefined
 
 /** The values of all length-delimited fields of `message` with the tag `fieldTag`. */
 function* fieldsOf(message: Uint8Array, fieldTag: number): Iterable<Uint8Array> {
-  for (const reader = new Reader(message); !reader.done; ) {
+  for (const reader = new Reader(message); !reader.done;) {
     const tag = reader.tag();
     if (tag === fieldTag) yield reader.bytes();
     else reader.skipUnknown(tag, []);

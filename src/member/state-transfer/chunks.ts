@@ -17,7 +17,7 @@ export async function* inChunks(
   let filled = 0;
   for await (const batch of parts) {
     for (const part of batch instanceof Uint8Array ? [batch] : batch) {
-      for (let at = 0; at < part.length; ) {
+      for (let at = 0; at < part.length;) {
         const taken = part.subarray(at, at + chunkBytes - filled);
         chunk.set(taken, filled);
         filled += taken.length;

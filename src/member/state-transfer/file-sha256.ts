@@ -7,7 +7,7 @@ const READ_BYTES: number = 1 << 20;
 export function fileSha256(file: Pick<FileHandle, 'read'>, bytes: number): Uint8Array | undefined {
   const hash = createHash('sha256');
   const buffer = new Uint8Array(READ_BYTES);
-  for (let at = 0; at < bytes; ) {
+  for (let at = 0; at < bytes;) {
     const read = file.read(buffer.subarray(0, Math.min(READ_BYTES, bytes - at)), at);
     if (read === 0) return undefined;
     hash.update(buffer.subarray(0, read));

@@ -97,7 +97,7 @@ export class RowStreamDecoder {
   /** The caller may reuse `chunk` afterwards. */
   push(chunk: Uint8Array): void {
     this.#checksum.update(chunk);
-    for (let at = 0; at < chunk.length; ) {
+    for (let at = 0; at < chunk.length;) {
       const end = at + this.#fieldBytes - this.#partialBytes;
       if (end > chunk.length) {
         this.#partial.push(Uint8Array.prototype.slice.call(chunk, at));

@@ -96,7 +96,7 @@ export class Stretches {
     const stretches = this.#stretches;
     if (main > (stretches.at(-1)?.last ?? -1)) return;
     let low = 0;
-    for (let high = stretches.length - 1; low < high; ) {
+    for (let high = stretches.length - 1; low < high;) {
       const middle = (low + high) >>> 1;
       if ((stretches[middle] as Stretch).last < main) low = middle + 1;
       else high = middle;
@@ -109,7 +109,7 @@ export class Stretches {
     this.#closeLast();
     const all = this.#stretches;
     const runs: IntactRun[] = [];
-    for (let start = 0; start < all.length; ) {
+    for (let start = 0; start < all.length;) {
       let [end, bytes, rows] = [start, 0, 0];
       for (let next = all[end]; next?.hasGarbage === false; next = all[++end]) {
         bytes += next.bytes;

@@ -48,8 +48,7 @@ export interface RangeReaderParts {
 
 /** Synchronous if all rows are in memory and there is no backpressure. */
 export type RangeResult =
-  | OrMvccError<EncodedRangeResponse>
-  | Promise<OrMvccError<EncodedRangeResponse>>;
+  OrMvccError<EncodedRangeResponse> | Promise<OrMvccError<EncodedRangeResponse>>;
 
 export class RangeReader {
   readonly #ports: StorePorts;

@@ -88,7 +88,7 @@ export class RangeScan implements Scan<EncodedRangeResponse> {
   }
 
   *#take(puts: readonly Put[], slice: RowSlice): Steps {
-    for (let at = 0; at < puts.length; ) {
+    for (let at = 0; at < puts.length;) {
       if (slice.isFull || (slice.isWaiting && slice.bytes >= this.#bytesMax)) yield;
       if (this.#query.request.keysOnly) at += this.#takeKeys(puts, at, slice);
       else slice.read(puts[at++] as Put, this.#addRow, this.isPoint);

@@ -83,7 +83,7 @@ export class Selection {
       return yield this.#putsAt(slot === NO_SLOT ? [] : [slot]);
     }
     let { span } = range;
-    for (let [left, sliceLeft] = [keysMax, sliceKeysMax]; ; ) {
+    for (let [left, sliceLeft] = [keysMax, sliceKeysMax]; ;) {
       // A few spare slots make up for keys that did not exist then, which saves a second search.
       const slotsMax = Math.min(left + 16, sliceLeft);
       const slots = lookup.slotsAt(span, revision, slotsMax, isDescending);
@@ -115,7 +115,7 @@ export class Selection {
     const [{ request }, slice] = [this.#query, this.#slice];
     for (const puts of batches) {
       if (puts === undefined) yield;
-      for (let at = 0; puts !== undefined && at < puts.length; ) {
+      for (let at = 0; puts !== undefined && at < puts.length;) {
         if (slice.isFull) yield;
         const bytesBefore = slice.bytes;
         const candidates: Candidate[] = [];

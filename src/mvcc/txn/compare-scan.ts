@@ -42,7 +42,7 @@ export class CompareScan implements ScanPart {
 
   collect(slice: RowSlice): void {
     const { index, sliceKeysMax } = this.#sources;
-    for (let keysLeft = sliceKeysMax; keysLeft > 0 && !this.isDone; ) {
+    for (let keysLeft = sliceKeysMax; keysLeft > 0 && !this.isDone;) {
       const compare = this.#compares[this.#next] as Compare;
       for (const slot of this.#nextSlots(compare, keysLeft)) {
         if (slice.isFull) {

@@ -228,7 +228,7 @@ export class SlicedTxn {
   /** Deletes the keys of live slots. `following` more will be added to `prevKvs` after them. */
   *#deleteSlots(slots: readonly Slot[], prevKvs?: PrevKvsResponse, following = 0): Steps {
     const [txn, slice] = [this.#txn, this.#slice];
-    for (let at = 0; at < slots.length; ) {
+    for (let at = 0; at < slots.length;) {
       if (slice.isFull) yield* slice.pause();
       const slot = slots[at] as Slot;
       const prevKv = prevKvs && txn.value(slot);
@@ -255,7 +255,7 @@ export class SlicedTxn {
     const deleted = index.countLive(range.span);
     const withPrevKvs =
       request.prevKv && txn.isAwaited ? new PrevKvsResponse(this.#spoolOfResponse()) : undefined;
-    for (let left = deleted; left > 0; ) {
+    for (let left = deleted; left > 0;) {
       // Deleted keys are no longer live, so each search may begin at the start of the span.
       const slots = index.liveSlots(range.span, slice.keysMax);
       left -= slots.length;

@@ -94,7 +94,7 @@ export function writeEvents(to: Writer, events: readonly WatchEvent[], withPrevK
 
 /** The length of each event that {@link writeEvents} has written, with its tag and its varint length. */
 export function* eventLengths(events: Uint8Array): Iterable<number> {
-  for (let start = 0; start < events.length; ) {
+  for (let start = 0; start < events.length;) {
     let [at, length] = [start + 1, 0];
     for (let shift = 0, byte = 0x80; byte >= 0x80; shift += 7) {
       byte = events[at++] as number;

@@ -41,7 +41,7 @@ class Readers extends WatcherSet {
   /** How many of them start at or before `revision`. */
   countAt(revision: Revision): number {
     let low = 0;
-    for (let high = this.starts.length; low < high; ) {
+    for (let high = this.starts.length; low < high;) {
       const middle = (low + high) >>> 1;
       if ((this.starts[middle] as Revision) <= revision) low = middle + 1;
       else high = middle;

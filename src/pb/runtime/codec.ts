@@ -24,14 +24,7 @@ export interface MessageCodec<T> {
 }
 
 export type FieldKind =
-  | 'bool'
-  | 'uint32'
-  | 'int64'
-  | 'uint64'
-  | 'string'
-  | 'bytes'
-  | 'enum'
-  | 'message';
+  'bool' | 'uint32' | 'int64' | 'uint64' | 'string' | 'bytes' | 'enum' | 'message';
 
 /**
  * - implicit: always set, written unless zero (proto3 scalars)

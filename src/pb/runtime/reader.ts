@@ -228,7 +228,7 @@ export class Reader {
 
   /** Ignores field numbers, so any end matches any start. */
   #skipUncheckedGroup(): void {
-    for (let open = 1; open > 0; ) {
+    for (let open = 1; open > 0;) {
       this.#varint();
       const type = this.#low & 7;
       if (type === WireType.groupStart) open++;

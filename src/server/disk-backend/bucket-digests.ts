@@ -150,7 +150,7 @@ export class BucketDigests {
     const digests = new Map<number, Digest>();
     const iterator = this.#db.iterator({ gte: Uint8Array.of(Bucket.own), lt: Uint8Array.of(0xff) });
     try {
-      for (let isDone = false; !isDone; ) {
+      for (let isDone = false; !isDone;) {
         const rows = await iterator.nextv(ROWS_PER_READ);
         for (const [key, sealed] of rows) digestIn(digests, key[0] as number).add(key, sealed);
         isDone = rows.length === 0;

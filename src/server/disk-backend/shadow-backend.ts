@@ -39,8 +39,7 @@ export interface ShadowOptions {
  * - `none`: there is no such file, or read locks are unavailable and the file is read-only.
  */
 type OriginalLock =
-  | { readonly kind: 'held'; readonly descriptor: number }
-  | { readonly kind: 'delegated' | 'none' };
+  { readonly kind: 'held'; readonly descriptor: number } | { readonly kind: 'delegated' | 'none' };
 
 const LOCK = 'LOCK';
 const COPIED = /^(?:CURRENT|MANIFEST-\d+|\d+\.log)$/;

@@ -13,8 +13,7 @@ export interface InboxPorts {
 
 /** The reasons for rejecting a message. The texts are etcd's. */
 export type InboxRejection =
-  | 'cannot process message from removed member'
-  | 'cannot process message to mismatch member';
+  'cannot process message from removed member' | 'cannot process message to mismatch member';
 
 export class Inbox {
   readonly #localId: MemberId;

@@ -26,7 +26,7 @@ interface Frame {
 /** The records of a sound segment. */
 export function framesOf(segment: Uint8Array): Frame[] {
   const frames: Frame[] = [];
-  for (let at = 0; at + FRAME_HEADER_BYTES <= segment.length; ) {
+  for (let at = 0; at + FRAME_HEADER_BYTES <= segment.length;) {
     const header = new DataView(segment.buffer, segment.byteOffset + at, FRAME_HEADER_BYTES);
     const recordBytes = readFrameHeader(header) ?? 0;
     const end = at + FRAME_HEADER_BYTES + recordBytes + paddingFor(recordBytes);

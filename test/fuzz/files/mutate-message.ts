@@ -100,7 +100,7 @@ function mutatedField(
 /** The fields, if the bytes are a message. */
 function fieldsOf(bytes: Uint8Array): Field[] | undefined {
   const fields: Field[] = [];
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const tag = readVarint(bytes, at);
     if (tag === undefined || tag.value < 8) return undefined;
     const first = readVarint(bytes, tag.end);

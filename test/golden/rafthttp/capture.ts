@@ -90,7 +90,7 @@ function exchangesOf({ request, answer }: RecordedConnection): Exchange[] {
 /** Heads and bodies of HTTP/1.1 messages that follow one another; the last one may be cut. */
 function httpMessages(bytes: Buffer): [string, Buffer][] {
   const messages: [string, Buffer][] = [];
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const end = bytes.indexOf('\r\n\r\n', at);
     if (end < 0) break;
     const head = bytes.toString('latin1', at, end);

@@ -78,7 +78,7 @@ class Story {
     const write = async (user: string | undefined, writer: number): Promise<string> => {
       const told = new Set<unknown>();
       // Some puts begin after the change, however the requests interleave.
-      for (let putsAfter = 0; putsAfter < 10; ) {
+      for (let putsAfter = 0; putsAfter < 10;) {
         if (isOver) putsAfter++;
         const answer = await this.#side.send(put('a'), user);
         if (typeof answer === 'string') told.add(answer);

@@ -182,7 +182,7 @@ describe('heavy clients, with more data than the client buffers hold', () => {
     await arrived(5);
 
     const counts: number[] = [];
-    for (let rest = received.slice(received.indexOf('\r\n\r\n') + 4); rest !== ''; ) {
+    for (let rest = received.slice(received.indexOf('\r\n\r\n') + 4); rest !== '';) {
       const start = rest.indexOf('\r\n') + 2;
       const end = start + Number.parseInt(rest, 16);
       counts.push(JSON.parse(rest.slice(start, end)).result.events?.length ?? 0);

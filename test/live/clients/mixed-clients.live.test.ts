@@ -58,7 +58,7 @@ const SETUPS = [
 ];
 
 async function load(client: FlowClient, valueOf: ValueOf): Promise<void> {
-  for (let next = 0; next < KEYS; ) {
+  for (let next = 0; next < KEYS;) {
     const success: Fields[] = [];
     for (let bytes = 0; next < KEYS && success.length < 100; next++) {
       bytes += valueOf(next).length;

@@ -58,7 +58,7 @@ async function read(stream: ClientHttp2Stream): Promise<Fields> {
   const bytes = Buffer.concat(pieces);
   const kvs: unknown[] = [];
   let last: Fields = {};
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const end = at + PREFIX_BYTES + bytes.readUInt32BE(at + 1);
     const chunk = decodeResponse(RANGE_STREAM, bytes.subarray(at + PREFIX_BYTES, end));
     last = chunk['rangeResponse'] as Fields;

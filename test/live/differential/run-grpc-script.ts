@@ -115,7 +115,7 @@ export class GrpcScriptRun {
       () => `${expected} responses, not only ${JSON.stringify(log.responses)}`,
       () => log.isEnded || log.count >= expected,
     );
-    for (let count = -1; !log.isEnded && count !== log.count; ) {
+    for (let count = -1; !log.isEnded && count !== log.count;) {
       // Silence proves nothing while either process is stalled; the round trips show that both ran.
       await this.#roundTrip();
       count = log.count;

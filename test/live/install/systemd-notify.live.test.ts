@@ -151,7 +151,7 @@ describe('systemd readiness', { skip: lacks('python3') }, () => {
         const place = { address: '127.0.0.1', command };
         const member = await MemberProcess.start({ kind: 'etcd-ts', place });
         try {
-          for (const awaited = new Set(['READY=1', 'WATCHDOG=1']); awaited.size > 0; ) {
+          for (const awaited = new Set(['READY=1', 'WATCHDOG=1']); awaited.size > 0;) {
             const { lines, pid } = await listener.next();
             assert.equal(pid, member.pid);
             for (const line of lines) awaited.delete(line);
@@ -178,7 +178,7 @@ describe('systemd readiness', { skip: lacks('python3') }, () => {
       const relay = (): number =>
         Number(execFileSync('pgrep', ['-P', String(member.pid), '-x', 'sh'], { encoding: 'utf8' }));
       const pings = async (): Promise<void> => {
-        for (let seen = 0; seen < 5; )
+        for (let seen = 0; seen < 5;)
           if ((await listener.next()).lines.includes('WATCHDOG=1')) seen++;
       };
       try {

@@ -51,7 +51,7 @@ async function keysAt(client: GrpcClient, revision: number): Promise<Fields> {
   const path = `${API}KV/Range`;
   const digest = createHash('sha256');
   let key = Buffer.of(0);
-  for (let keys = 0; ; ) {
+  for (let keys = 0; ;) {
     const request = { key, rangeEnd: Buffer.of(0), limit: PAGE_KEYS, revision: String(revision) };
     const bytes = await callBytes(client, path, encodeRequest(path, request));
     const { kvs, more } = RangeResponse.decode(bytes);

@@ -22,7 +22,7 @@ async function attachOldVolume(run: Run): Promise<void> {
   const { machines } = cluster;
   const earlier = new Run(run.traits, random.fork());
   earlier.cluster.found(() => ({ rate: 1, wallOffsetMs: 0 }));
-  for (let term = 0; term <= leader.raft.term; ) {
+  for (let term = 0; term <= leader.raft.term;) {
     await earlier.until('the earlier install serves', () =>
       earlier.cluster.machines.every(servingMember),
     );

@@ -41,7 +41,7 @@ export async function checkAvailability(context: DisasterContext): Promise<void>
     };
     if (!isOwed()) continue;
     let isAcknowledged = false;
-    for (const endMs = cluster.time.nowMs + WRITE_MS; !isAcknowledged && isOwed(); ) {
+    for (const endMs = cluster.time.nowMs + WRITE_MS; !isAcknowledged && isOwed();) {
       if (cluster.time.nowMs > endMs)
         throw new SimulationError(
           `unavailable: ${group.map(({ name }) => name).join()} accept no write`,

@@ -132,7 +132,7 @@ export class ClusterLoad {
   }
 
   async #keepAlive(): Promise<void> {
-    for (let attempt = 0; !this.#isOver; ) {
+    for (let attempt = 0; !this.#isOver;) {
       try {
         const ttlS = await keptAlive(this.#client(attempt), this.#lease);
         assert.ok(ttlS > 0, 'the lease is known');

@@ -71,7 +71,7 @@ function readMessages(stream: ClientHttp2Stream, take: (message: Buffer) => void
   let [bytes, wanted] = [0, PREFIX_BYTES];
   stream.on('data', (chunk: Buffer) => {
     chunks.push(chunk);
-    for (bytes += chunk.length; bytes >= wanted; ) {
+    for (bytes += chunk.length; bytes >= wanted;) {
       const all = chunks.length > 1 ? Buffer.concat(chunks) : (chunks[0] as Buffer);
       wanted = PREFIX_BYTES + all.readUInt32BE(1);
       chunks = [all];

@@ -22,7 +22,7 @@ export function parsePrometheus(text: string): Map<string, Family> {
   assert.ok(text.endsWith('\n'), 'the page ends with a line end');
   const lines = text.slice(0, -1).split('\n');
   const families = new Map<string, Family>();
-  for (let at = 0; at < lines.length; ) {
+  for (let at = 0; at < lines.length;) {
     const [, name = '', help = ''] = matched(lines[at++], /^# HELP (\S+) (.+)$/);
     const [, named, type = ''] = matched(
       lines[at++],
@@ -64,7 +64,7 @@ export function labelNamesOf({ samples }: Family): string[] {
 function sampleOf(line: string | undefined): ParsedSample {
   const [, name = '', labelText = '', valueText = ''] = matched(line, SAMPLE);
   const labels: Record<string, string> = {};
-  for (LABEL.lastIndex = 0; LABEL.lastIndex < labelText.length; ) {
+  for (LABEL.lastIndex = 0; LABEL.lastIndex < labelText.length;) {
     const label = LABEL.exec(labelText);
     assert.ok(label !== null, `bad labels: ${line}`);
     const [, labelName = '', value = ''] = label;

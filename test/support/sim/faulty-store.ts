@@ -19,8 +19,7 @@ export const FAULTS = [
 export type Fault = (typeof FAULTS)[number];
 
 export type Answer =
-  | { readonly revision: number; readonly result: Result }
-  | { readonly error: string };
+  { readonly revision: number; readonly result: Result } | { readonly error: string };
 
 /** A fault happens one time in so many that it can. */
 const ONE_IN = 4;

@@ -40,7 +40,7 @@ export function generateHistory(random: Random, options: GeneratorOptions): Gene
   /** Given up by their clients, and perhaps still on their way. */
   const lost: Flight[] = [];
   const lossOneIn = 2 * options.unknownOneIn;
-  for (let calls = 0; calls < options.operations; ) {
+  for (let calls = 0; calls < options.operations;) {
     if (random.below(60) === 0) store.expire();
     const late = lost[random.below(20)];
     if (late !== undefined) arrive(late, store);

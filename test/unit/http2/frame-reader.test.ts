@@ -65,7 +65,7 @@ describe('http2 frame reader', () => {
     for (let round = 0; round < 300; round++) {
       const chunks: Uint8Array[] = [];
       const most = 1 + random.below(40);
-      for (let at = 0; at < bytes.length; ) {
+      for (let at = 0; at < bytes.length;) {
         const next = at + random.below(most + 1);
         chunks.push(bytes.slice(at, next));
         at = next;

@@ -87,7 +87,7 @@ describe('compaction: which rows are removed', () => {
     assert.equal(harness.store.compactRevision, 101);
     assert.equal(index.heldRevisions, 100);
     await turn();
-    for (let held = 100; turns.waiting > 0; ) {
+    for (let held = 100; turns.waiting > 0;) {
       const before = buffer.operations;
       await turns.step();
       assert.ok(buffer.operations - before <= 11, 'a batch is removed at a time');

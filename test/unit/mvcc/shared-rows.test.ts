@@ -102,7 +102,7 @@ describe('shared rows', () => {
     const reader = new SharedRowsReader(
       await new Promise((resolve) => worker.once('message', resolve)),
     );
-    for (let rows = 0; rows < 50_000; ) {
+    for (let rows = 0; rows < 50_000;) {
       const row = reader.read(KEY);
       if (row === undefined) continue;
       const { revision } = reader;

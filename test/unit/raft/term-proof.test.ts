@@ -31,7 +31,7 @@ function cluster(size: number, options: Omit<MemberOptions, 'id'> = {}) {
     });
   /** Delivers all messages to `ids`. Checks the reads that this completes, and returns their number. */
   const completeAmong = (ids: readonly bigint[], messages: readonly Message[]): number => {
-    for (let next = messages; next.length > 0; )
+    for (let next = messages; next.length > 0;)
       next = deliver(next.filter(({ to }) => ids.includes(to)));
     const count = ids.flatMap((id) => network.member(id).readStates).length;
     checker.check(network.members.values());

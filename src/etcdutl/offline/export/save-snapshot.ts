@@ -129,7 +129,7 @@ function appendDigest(file: FileHandle): void {
   const digest = createHash('sha256');
   const chunk = new Uint8Array(CHUNK_BYTES);
   const sizeBytes = file.sizeBytes();
-  for (let at = 0; at < sizeBytes; ) {
+  for (let at = 0; at < sizeBytes;) {
     const read = file.read(chunk, at);
     digest.update(chunk.subarray(0, read));
     at += read;

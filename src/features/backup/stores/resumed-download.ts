@@ -31,7 +31,7 @@ export async function* download(
   let response = await get({});
   const { ETag, ContentLength } = response;
   let offset = 0;
-  for (let failures = 0; ; ) {
+  for (let failures = 0; ;) {
     // A server that ignores Range sends no Content-Range, and starts at 0.
     let position = Number(/^bytes (\d+)-/.exec(response.ContentRange ?? '')?.[1] ?? 0);
     const body = (response.Body as Readable).on('error', () => undefined);

@@ -151,7 +151,7 @@ export class KeyMethods {
     { identity }: ConsoleCaller,
   ): Promise<HistoryResponse> {
     const versions: KeyVersion[] = [];
-    for (let bytes = 0, upTo = newest > 0 ? newest : Infinity; ; ) {
+    for (let bytes = 0, upTo = newest > 0 ? newest : Infinity; ;) {
       const { store, auth, cluster, v2Protection } = this.#readableMember;
       const denial = auth.keyAccess(identity).readDenial({ key, rangeEnd: EMPTY_BYTES });
       if (denial !== undefined) throw denial;
@@ -179,7 +179,7 @@ export class KeyMethods {
   #changeAfter(key: Uint8Array, revision: number): number {
     const { browser, currentRevision, compactRevision } = this.#member.store;
     let found = 0;
-    for (let low = Math.max(revision + 1, compactRevision), high = currentRevision; low <= high; ) {
+    for (let low = Math.max(revision + 1, compactRevision), high = currentRevision; low <= high;) {
       const middle = Math.floor((low + high) / 2);
       const change = browser.changeAt(key, middle) ?? 0;
       if (change > revision) [found, high] = [change, change - 1];

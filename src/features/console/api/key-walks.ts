@@ -98,7 +98,7 @@ export async function search(
     if (matches(key)) (isLive ? live : deleted).add({ key, isDeleted: !isLive });
   };
   for (const span of spans) {
-    for (let start: Uint8Array | undefined = span.start; start !== undefined && !live.more; )
+    for (let start: Uint8Array | undefined = span.start; start !== undefined && !live.more;)
       start = (await step()).walk({ start, end: span.end }, 500, visit);
   }
   for (const hit of deleted.hits) live.add(hit);

@@ -100,7 +100,7 @@ function admitAll(
   { member, admission }: PutBundlePorts,
 ): PutRequest[] | undefined {
   const requests: PutRequest[] = [];
-  for (const reader = new Reader(bytes); !reader.done; ) {
+  for (const reader = new Reader(bytes); !reader.done;) {
     const encoded = reader.bytes();
     if (!admission.admits(call, encoded, member.shared)) return undefined;
     const request = PutRequest.decode(encoded);

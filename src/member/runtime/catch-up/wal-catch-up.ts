@@ -200,7 +200,7 @@ export class WalCatchUp implements CompactedLog {
       const reason = await this.#scan(feed, log, { after: Math.min(index, first), budget });
       if (reason !== undefined) return reason;
       const end = Math.min(first + tail.length, base.index + 1);
-      for (let at = first; at < end; ) for (const entry of await log.read(at)) own.set(at++, entry);
+      for (let at = first; at < end;) for (const entry of await log.read(at)) own.set(at++, entry);
     }
     if (!sharesHistory(report, own)) return UNPROVEN;
     budget.countedIndex = lastIndex;

@@ -39,7 +39,7 @@ export class GuardedWrites {
     const guards = ranges.map((keys) => this.#claimsOn(keys));
     const deadlineMs = clock.monotonicMs() + (options.timeoutMs ?? WAIT_MS_MAX);
     let checked: Revision = 0;
-    for (let pauseMs = 2; clock.monotonicMs() < deadlineMs; ) {
+    for (let pauseMs = 2; clock.monotonicMs() < deadlineMs;) {
       const response = await ask(upstream, Txn, guardedWrite(write, guards, checked), options);
       if (response.succeeded) return response;
       const blocking = claimsIn(response.responses).filter((claim) => this.#isOn(claim, written));

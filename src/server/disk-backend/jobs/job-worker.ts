@@ -59,7 +59,7 @@ const METHODS: JobMethods = {
   },
   async checkFileStep() {
     const check = (opened(imported).check ??= new BboltCheck(opened(imported).file));
-    for (const end = check.rowBytes + CHECK_STEP_BYTES; check.rowBytes < end; )
+    for (const end = check.rowBytes + CHECK_STEP_BYTES; check.rowBytes < end;)
       if (check.step(1) !== undefined) return check.rowBytes;
     return undefined;
   },

@@ -12,7 +12,7 @@ export function recordsOf(log: Uint8Array): Uint8Array[] {
   const records: Uint8Array[] = [];
   const view = new DataView(log.buffer, log.byteOffset, log.length);
   let fragments: Uint8Array[] = [];
-  for (let at = 0; at + FRAGMENT_HEADER_BYTES <= log.length; ) {
+  for (let at = 0; at + FRAGMENT_HEADER_BYTES <= log.length;) {
     const type = view.getUint8(at + 6);
     const start = at + FRAGMENT_HEADER_BYTES;
     const end = start + view.getUint16(at + 4, true);

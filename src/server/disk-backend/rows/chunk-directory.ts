@@ -208,7 +208,7 @@ export class ChunkDirectory {
     // Fast path: loading at startup and nearly all commits only append.
     if (last === undefined || last.compare(last.count - 1, key, prefix) <= 0) return this.size - 1;
     let low = 0;
-    for (let high = pages.length; high - low > 1; ) {
+    for (let high = pages.length; high - low > 1;) {
       const middle = (low + high) >>> 1;
       if ((pages[middle] as DirectoryPage).compare(0, key, prefix) <= 0) low = middle;
       else high = middle;

@@ -137,7 +137,7 @@ export class ChunkUpdates {
     const splits = !mayCopy(
       targets.reduce((sum, one) => sum + (this.#addressOf(one)?.length ?? 0), 0),
     );
-    for (let at = 0; at < targets.length; ) {
+    for (let at = 0; at < targets.length;) {
       const end = this.#endOfRead(targets, at);
       await this.#changeChunks(targets.slice(at, end), builder, splits);
       at = end;
@@ -150,7 +150,7 @@ export class ChunkUpdates {
   #targetsOf(changes: readonly RowChange[]): ChangedChunk[] {
     const directory = this.#directory;
     const targets: ChangedChunk[] = [];
-    for (let at = 0; at < changes.length; ) {
+    for (let at = 0; at < changes.length;) {
       const first = changes[at] as RowChange;
       const floor = directory.floor(first.key);
       // A row that sorts before all chunks goes into the first one.

@@ -32,7 +32,7 @@ export function writeRow(target: Uint8Array, at: number, { key, value }: Backend
 export function rowsOf(chunk: Uint8Array): BackendRow[] {
   const rows: BackendRow[] = [];
   const { buffer, byteOffset } = chunk;
-  for (let at = 0; at < chunk.length; ) {
+  for (let at = 0; at < chunk.length;) {
     const keyAt = at + ROW_HEAD_BYTES;
     const valueAt = keyAt + (chunk[at] as number);
     at = rowEnd(chunk, at);
@@ -59,7 +59,7 @@ export function rowEnd(chunk: Uint8Array, at: number): number {
 
 /** The value of `key` as a view of the chunk, undefined when it is not there. */
 export function valueIn(chunk: Uint8Array, key: Uint8Array): Uint8Array | undefined {
-  for (let at = 0; at < chunk.length; ) {
+  for (let at = 0; at < chunk.length;) {
     const keyBytes = chunk[at] as number;
     const valueBytes = valueLength(chunk, at);
     if (keyBytes === key.length && hasKey(chunk, at + ROW_HEAD_BYTES, key)) {

@@ -110,7 +110,7 @@ export class DirectoryPage {
   /** The last entry whose key is at most `key`, or -1. */
   lastUpTo(key: Uint8Array, prefix: number): number {
     let low = 0;
-    for (let high = this.count; low < high; ) {
+    for (let high = this.count; low < high;) {
       const middle = (low + high) >>> 1;
       if (this.compare(middle, key, prefix) <= 0) low = middle + 1;
       else high = middle;

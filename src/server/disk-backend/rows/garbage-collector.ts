@@ -134,7 +134,7 @@ export class GarbageCollector {
   /** Moves all chunks out of the file; false if there is no space for the next one. */
   async #drain(file: number): Promise<boolean> {
     const { files, runExclusive } = this.#ports;
-    for (let waitedMs = 0; files.hasChunks(file); ) {
+    for (let waitedMs = 0; files.hasChunks(file);) {
       const hasMoved = await runExclusive(() => this.#step(file));
       await files.freed();
       if (hasMoved) waitedMs = 0;

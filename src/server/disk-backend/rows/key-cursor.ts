@@ -86,7 +86,7 @@ export class KeyCursor implements BackendCursor<KeyRow> {
   async #nextSources(): Promise<Source[]> {
     const { directory } = this.#ports;
     const sources: Source[] = [];
-    for (let bytes = 0; bytes < READ_BYTES_MAX && sources.length < CHUNKS_PER_READ; ) {
+    for (let bytes = 0; bytes < READ_BYTES_MAX && sources.length < CHUNKS_PER_READ;) {
       assert(directory.hasOnlyGrown(this.#mark), 'rows must not change during a scan of keys');
       if (this.#next >= this.#mark.size) break;
       const chunk = directory.addressAt(this.#next);

@@ -72,7 +72,7 @@ function withoutValue(whole: KeyValue, wholeBytes: number): Uint8Array {
 /** Appends the rows of a record, whose checksum must have been verified, to `rows`. */
 export function addKeyRows(record: Uint8Array, rows: KeyRow[]): void {
   const { buffer, byteOffset } = record;
-  for (let at = 0; at < record.length; ) {
+  for (let at = 0; at < record.length;) {
     const keyAt = at + ROW_HEAD_BYTES;
     const omittedAt = keyAt + (record[at] as number);
     const valueAt = omittedAt + OMITTED_BYTES;
@@ -158,7 +158,7 @@ export class KeyTable {
   /** The position of the first entry whose chunk is at or after `offset`. */
   #search(offset: number): number {
     let low = 0;
-    for (let high = this.#table.length / ENTRY_BYTES; low < high; ) {
+    for (let high = this.#table.length / ENTRY_BYTES; low < high;) {
       const middle = (low + high) >>> 1;
       if (readU32Le(this.#table, middle * ENTRY_BYTES) < offset) low = middle + 1;
       else high = middle;

@@ -36,7 +36,7 @@ export function elementAt(der: Buffer, at: number, limit: number): DerElement {
 /** The children of a constructed element. */
 export function elementsIn(der: Buffer, { start, end }: DerElement): DerElement[] {
   const found: DerElement[] = [];
-  for (let at = start; at < end; ) {
+  for (let at = start; at < end;) {
     const element = elementAt(der, at, end);
     found.push(element);
     at = element.end;

@@ -29,7 +29,7 @@ function serialsIn(der: Buffer): ReadonlySet<string> {
   const serials = new Set<string>();
   const entries = revokedCertificates(der, signed);
   if (entries === undefined) return serials;
-  for (let at = entries.start; at < entries.end; ) {
+  for (let at = entries.start; at < entries.end;) {
     const entry = expect(SEQUENCE, elementAt(der, at, entries.end));
     serials.add(serialText(der, expect(INTEGER, elementAt(der, entry.start, entry.end))));
     at = entry.end;

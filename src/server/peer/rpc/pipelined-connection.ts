@@ -105,7 +105,7 @@ export class PipelinedConnection {
   #read(bytes: Buffer): void {
     this.#usedAtMs = performance.now();
     try {
-      for (let at = 0; at < bytes.length; ) {
+      for (let at = 0; at < bytes.length;) {
         if (this.#sentAtMs.length === 0) return this.close();
         at = this.#parser.parse(bytes, bytes.length, at);
         if (this.#parser.isComplete) this.#complete();

@@ -25,7 +25,7 @@ class NodeGrowingFile implements GrowingFile {
   append(bytes: Uint8Array): Promise<void> {
     return attemptAsync('write', this.#path, async () => {
       await checkSpaceAsync(this.#path, bytes.length);
-      for (let at = 0; at < bytes.length; ) {
+      for (let at = 0; at < bytes.length;) {
         at += (await this.#handle.write(bytes, at)).bytesWritten;
       }
     });

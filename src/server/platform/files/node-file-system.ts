@@ -341,7 +341,7 @@ class NodeBackgroundFile implements BackgroundFile {
 
   write(parts: readonly Uint8Array[], position: number): Promise<void> {
     return attemptAsync('write', this.#handle.path, async () => {
-      for (let [left, at] = [parts, position]; left.length > 0; ) {
+      for (let [left, at] = [parts, position]; left.length > 0;) {
         const batch = left.slice(0, PARTS_PER_WRITE);
         const { bytesWritten } = await writeAsync(this.#descriptor, batch, at);
         at += bytesWritten;

@@ -52,7 +52,7 @@ function openSession(): LogSession | undefined {
  * V8 can run its own tasks.
  */
 function serve(): void {
-  for (let groups = 0; groups < GROUPS_PER_TURN && !hasFailed; ) {
+  for (let groups = 0; groups < GROUPS_PER_TURN && !hasFailed;) {
     session ??= guard(openSession);
     const commands = session === undefined ? [] : receiveCommands();
     if (commands.length > 0) {

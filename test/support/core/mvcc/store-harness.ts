@@ -139,8 +139,7 @@ export type Entry =
   | { readonly deleteKeys: readonly Uint8Array[] };
 
 export type EntryOutcome =
-  | OrMvccError<PutResponse | DeleteRangeResponse | TxnResponse | CompactionResponse>
-  | number;
+  OrMvccError<PutResponse | DeleteRangeResponse | TxnResponse | CompactionResponse> | number;
 
 export interface HarnessOptions {
   readonly store?: Partial<StoreOptions>;

@@ -30,7 +30,7 @@ describe('process metrics', () => {
   it('cpuUs agrees with process.cpuUsage', () => {
     const before = cpuUs(process.pid);
     const own = process.cpuUsage();
-    for (let spent = 0; spent < 100_000; ) {
+    for (let spent = 0; spent < 100_000;) {
       const { user, system } = process.cpuUsage(own);
       spent = user + system;
     }

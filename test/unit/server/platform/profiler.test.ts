@@ -21,7 +21,7 @@ function allocateMuch(): void {
 }
 
 function burnTime(): void {
-  for (const endMs = performance.now() + 100; performance.now() < endMs; ) Math.sqrt(2);
+  for (const endMs = performance.now() + 100; performance.now() < endMs;) Math.sqrt(2);
 }
 
 function bytesBy(name: string, node: HeapNode): number {

@@ -75,7 +75,7 @@ describe('a systemd that loses messages', () => {
       return true;
     });
     const pass = (seconds: number): void => {
-      for (const untilMs = nowMs + 1000 * seconds; nowMs < untilMs; ) {
+      for (const untilMs = nowMs + 1000 * seconds; nowMs < untilMs;) {
         nowMs += 500;
         t.mock.timers.tick(500);
       }

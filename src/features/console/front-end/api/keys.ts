@@ -68,7 +68,7 @@ export async function readBelow(prefix: Bytes, asOf = 0, stop?: AbortSignal): Pr
   const held = new Held();
   let revision = asOf;
   for (const range of partsOf(prefix, session().readable)) {
-    for (let [key, more, limit] = [range.key, true, 32]; more; ) {
+    for (let [key, more, limit] = [range.key, true, 32]; more;) {
       const page = await call(
         'Range',
         { ...range, key, revision, limit, serializable: true },

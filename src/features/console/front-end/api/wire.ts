@@ -7,13 +7,7 @@ import type { Bytes } from '../bytes/text.ts';
 
 /** A scalar type, an index into `messages`, or an enum's names indexed by value. */
 export type WireType =
-  | 'bytes'
-  | 'string'
-  | 'bool'
-  | 'number'
-  | 'bigint'
-  | number
-  | readonly string[];
+  'bytes' | 'string' | 'bool' | 'number' | 'bigint' | number | readonly string[];
 export type WireField = readonly [name: string, type: WireType, isList?: 1];
 
 export interface WireSchema {

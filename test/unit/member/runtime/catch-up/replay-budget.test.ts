@@ -22,7 +22,7 @@ function excess(
   const budget = new ReplayBudget(snapshotMib * MIB, headroom);
   // A membership change is not decoded.
   const entry = Entry.create({ type: 1, index: 1, data: new Uint8Array(bytes) });
-  for (let left = count; left > 0 && budget.add(entry); ) left--;
+  for (let left = count; left > 0 && budget.add(entry);) left--;
   return budget.excess;
 }
 

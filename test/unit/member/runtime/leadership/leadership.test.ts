@@ -67,7 +67,7 @@ function leaderOf(peers: Peer[]) {
     } as never,
   );
   const pass = (ms: number, stage?: Stage, isIdle = false) => {
-    for (const endMs = nowMs + ms; nowMs < endMs; ) {
+    for (const endMs = nowMs + ms; nowMs < endMs;) {
       nowMs += 100;
       time.advance(100);
       node.lastIndex++;

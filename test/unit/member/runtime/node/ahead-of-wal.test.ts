@@ -127,7 +127,7 @@ describe('a member whose WAL hangs', () => {
   it('NODE-I32: a commit that waits for a slow WAL is no stall of the backend', async () => {
     const { sim, follower } = await start();
     follower.process.setSyncLatency(800, 800);
-    for (const endMs = sim.time.nowMs + 8000; sim.time.nowMs < endMs; ) {
+    for (const endMs = sim.time.nowMs + 8000; sim.time.nowMs < endMs;) {
       await write(sim, follower, 1);
       assert.equal(follower.process.member.health.disk.stall, undefined);
     }

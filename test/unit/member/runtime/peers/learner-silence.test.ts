@@ -46,7 +46,7 @@ function receiving(learners: bigint[]) {
     await nextTurn();
     let isOver = false;
     scheduler.after(ms, () => (isOver = true));
-    for (const isWaiting = () => !isOver; isWaiting(); ) await scheduler.step();
+    for (const isWaiting = () => !isOver; isWaiting();) await scheduler.step();
     await nextTurn();
   };
   const step = async (error?: Error): Promise<void> => {

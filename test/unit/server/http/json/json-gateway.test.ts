@@ -116,7 +116,7 @@ async function openWebSocket(path: string) {
   socket.on('data', (chunk: Buffer) => chunks.push(chunk));
   const frames = (): number[] => {
     const [bytes, firsts] = [Buffer.concat(chunks), [] as number[]];
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       const short = bytes.readUInt8(at + 1);
       firsts.push(bytes.readUInt8(at));
       if (short === 127) at += 10 + bytes.readUIntBE(at + 4, 6);

@@ -149,7 +149,7 @@ async function downloadSnapshot(): Promise<void> {
   const { ticket, fileName } = await call('Ticket', {});
   snapshotName.value = undefined;
   downloadUrl(fileName, `snapshot?ticket=${ticket}`);
-  for (let isSent = false; !isSent; ) {
+  for (let isSent = false; !isSent;) {
     await new Promise((resolve) => setTimeout(resolve, DOWNLOAD_POLL_MS));
     const state = await call('Download', { ticket }).catch((error: Error) => {
       throw new UserError(t.snapshotUnconfirmed(fileName, error.message));
