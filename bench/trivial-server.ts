@@ -149,7 +149,7 @@ class TrivialConnection {
 function serve(socket: Socket): void {
   const connection = new TrivialConnection(socket, store);
   socket.on('error', () => socket.destroy());
-  socket.on('data', (chunk) => {
+  socket.on('data', (chunk: Buffer) => {
     try {
       connection.receive(chunk);
     } catch {

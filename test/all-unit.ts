@@ -4,7 +4,7 @@
  * `--quick` leaves out {@link SLOW} and `--shard i/n` runs every nth file; see `unit-quick.ts`.
  */
 import { readdirSync } from 'node:fs';
-import { beforeEach, it } from 'node:test';
+import { it } from 'node:test';
 import { parseArgs } from 'node:util';
 
 /**
@@ -34,22 +34,6 @@ const SLOW = [
   'daemon/srv-discovery',
 ];
 
-/**
- * Before Node.js 24, `--test-timeout` limits a whole file, which here is all the unit tests. So that
- * limit is generous, and this one ends a test that hangs.
- */
-const TEST_MS_MAX = 600_000;
-
-let running = '';
-const watchdog = setTimeout(() => {
-  process.stderr.write(`"${running}" has not finished within ${TEST_MS_MAX} ms\n`);
-  process.exit(1);
-}, TEST_MS_MAX).unref();
-beforeEach(({ name }) => {
-  running = name;
-  watchdog.refresh();
-});
-
 const { values } = parseArgs({
   options: { quick: { type: 'boolean' }, shard: { type: 'string', default: '0/1' } },
 });
@@ -68,8 +52,7 @@ const sources = readdirSync(new URL('../../test/unit/', import.meta.url), {
   .filter((_path, index) => index % shards === shard);
 // Tests run in order, so this one holds the others until every file is loaded. A file that loads
 // while a test runs would see that test's changes to the process, such as its TMPDIR.
-let finishLoading = (): void => undefined;
-const loaded = new Promise<void>((resolve) => (finishLoading = resolve));
+const { promise: loaded, resolve: finishLoading } = Promise.withResolvers<void>();
 it('every test file loads', () => loaded);
 for (const path of sources) {
   await import(new URL(`unit/${path.replace(/\.ts$/, '.js')}`, import.meta.url).href);

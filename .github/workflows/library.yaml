@@ -23,13 +23,13 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v6
         with:
-          node-version: 24
+          node-version: 26
       - run: npm ci
       - run: npm run test:library
 
   alpine:
     runs-on: ubuntu-24.04
-    container: node:24-alpine
+    container: node:26-alpine
     timeout-minutes: 15
     steps:
       - uses: actions/checkout@v6

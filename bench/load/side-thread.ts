@@ -36,7 +36,7 @@ export class SideThread {
     const job: Job<Name> = { name, argument };
     return new Promise((resolve, reject) => {
       this.#worker.once('message', resolve);
-      this.#worker.once('error', (error) => {
+      this.#worker.once('error', (error: Error) => {
         reject(new BenchError('BENCH_ANSWER', `${name}: ${error.message}`, error));
       });
       this.#worker.postMessage(job);

@@ -41,7 +41,11 @@ export async function prepareFault(name: FaultName): Promise<Fault> {
     case 'crash':
       return { inject: (member) => member.kill() };
     case 'stop':
-      return { inject: async (member) => void (await member.stop()) };
+      return {
+        inject: async (member) => {
+          await member.stop();
+        },
+      };
     case 'pause':
       return {
         inject: (member) => member.signal('SIGSTOP'),

@@ -49,7 +49,7 @@ export interface FlagOptions {
   readonly grpcKeepaliveInterval?: string | undefined;
   /** `--grpc-keepalive-timeout`: How long the server waits for a client to acknowledge a keepalive ping before it closes the connection. */
   readonly grpcKeepaliveTimeout?: string | undefined;
-  /** `--socket-reuse-port`: Set SO_REUSEPORT on listeners, so that other processes can bind the same ports. Requires Node.js 22.12 or later. */
+  /** `--socket-reuse-port`: Set SO_REUSEPORT on listeners, so that other processes can bind the same ports. */
   readonly socketReusePort?: boolean | undefined;
   /** `--socket-reuse-address`: Set SO_REUSEADDR on listeners. Node.js always sets it, with or without this flag. */
   readonly socketReuseAddress?: boolean | undefined;

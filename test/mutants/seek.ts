@@ -20,7 +20,7 @@ function tell(report: SeekReport): void {
 function fails(error: unknown): void {
   tell({ kind: 'fails', why: reasons(error).join(': ') });
   process.exitCode = 1;
-  process.disconnect();
+  process.disconnect?.();
 }
 
 // Exit when the IPC channel closes: the parent can no longer receive a result.
@@ -39,7 +39,7 @@ async function seek(): Promise<void> {
     tell({ kind: 'begins', seed });
     await simulate({ seed, preset });
   }
-  process.disconnect();
+  process.disconnect?.();
 }
 
 process.on('unhandledRejection', fails);

@@ -5,7 +5,7 @@
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { defined } from '../../src/base/assert.ts';
 import { utf8Bytes } from '../../src/base/utf8.ts';
 import type { ServiceMethod } from '../../src/grpc/index.ts';
@@ -131,9 +131,12 @@ describe(`hostile requests (SEED=${SEED})`, () => {
     const methods = methodsOf(sim);
     let refused = 0;
     for (const method of methods) {
-      const messages = fc
-        .sample(arbitraryMessage(method.codec), { seed: SEED, numRuns: MESSAGES_PER_METHOD })
-        .map(({ message }) => method.codec.encode(thinned(method.codec, message, random)));
+      const messages = (
+        await fc.sample(arbitraryMessage(method.codec), {
+          seed: SEED,
+          numRuns: MESSAGES_PER_METHOD,
+        })
+      ).map(({ message }) => method.codec.encode(thinned(method.codec, message, random)));
       const perMethod = Math.ceil(REQUESTS / methods.length);
       for (let sent = 0; sent < perMethod; sent += BATCH) {
         const calls = Array.from({ length: Math.min(BATCH, perMethod - sent) }, () => {

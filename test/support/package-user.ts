@@ -4,8 +4,8 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ROOT, run } from './processes.ts';
 
-/** What users install beside the package. Later versions of Vitest do not run on Node.js 20. */
-export const USERS = ['etcd3@1.1.2', 'vitest@3.2.4'];
+/** What users install beside the package. */
+export const USERS = ['etcd3@1.1.2', 'vitest@5.1.2'];
 export const INSTALL = ['install', '--no-audit', '--no-fund', '--prefer-offline'];
 
 const COMMON_JS = `const { startEtcd } = require('etcd-ts');

@@ -1,6 +1,6 @@
 /**
  * Bundles the AWS SDK into one file, which the programs and the library load for S3. An installed
- * SDK would get the newest releases of its own dependencies, whatever Node.js version they need.
+ * SDK would take 22 MB, and get untested releases of its own dependencies.
  */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';

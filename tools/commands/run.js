@@ -11,8 +11,8 @@ function fail(message) {
  * `--ignore-scripts` it installs, but builds nothing.
  */
 function run(command) {
-  if (Number.parseInt(process.versions.node, 10) < 20) {
-    fail(`${command} needs Node.js 20.19, or 22.12 and later, and this is ${process.version}`);
+  if (Number.parseInt(process.versions.node, 10) < 26) {
+    fail(`${command} needs Node.js 26 or later, but ${process.execPath} is ${process.version}.`);
     return;
   }
   const built = join(__dirname, `../../dist/bin/${command}.js`);

@@ -1,23 +1,10 @@
 /** Makes a single-executable application from the target's Node.js. */
 import { execFileSync } from 'node:child_process';
-import { chmodSync, copyFileSync, readFileSync, writeFileSync } from 'node:fs';
-import { createRequire } from 'node:module';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Assets } from './assets.ts';
 import { BUNDLE_PARAMETERS, CODE_CACHES } from './embedded/code-cache.ts';
 import { commandLine, evaluate, type Target } from './target.ts';
-
-/** The marker in Node's binary that postject switches on. */
-const FUSE = 'NODE_SEA_FUSE_fce680ab2cc467b6e072b8b5df1996b2';
-
-interface Postject {
-  inject(
-    path: string,
-    name: string,
-    blob: Buffer,
-    options: { sentinelFuse: string },
-  ): Promise<void>;
-}
 
 /** Throws unless this Node can become an executable that needs only the system's libraries. */
 export function checkNode(): void {
@@ -48,25 +35,11 @@ export async function writeExecutable(
   }
   // Paths are relative, since that of the main script is stored in the executable.
   const config = { main: assets['loader'], assets, disableExperimentalSEAWarning: true };
-  const runNode = (flag: string, output: string): void => {
-    writeFileSync(join(scratch, 'sea.json'), JSON.stringify({ ...config, output }));
-    execFileSync(...commandLine(target, target.node, flag, 'sea.json'), {
-      cwd: scratch,
-      stdio: 'pipe',
-    });
-  };
-
-  if (Number.parseInt(evaluate(target, 'process.versions.node'), 10) >= 26) {
-    runNode('--build-sea', path);
-  } else {
-    runNode('--experimental-sea-config', 'blob');
-    copyFileSync(target.node, path);
-    chmodSync(path, 0o755);
-    const postject = createRequire(import.meta.url)('postject') as Postject;
-    const blob = readFileSync(join(scratch, 'blob'));
-    // This prints harmless warnings about the names of `.note` sections.
-    await postject.inject(path, 'NODE_SEA_BLOB', blob, { sentinelFuse: FUSE });
-  }
+  writeFileSync(join(scratch, 'sea.json'), JSON.stringify({ ...config, output: path }));
+  execFileSync(...commandLine(target, target.node, '--build-sea', 'sea.json'), {
+    cwd: scratch,
+    stdio: 'pipe',
+  });
 }
 
 /** Compiled code is valid only for the V8 that has made it, so the target's Node.js does that. */

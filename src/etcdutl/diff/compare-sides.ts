@@ -87,7 +87,7 @@ export class Comparison {
 
   async run(prefix: Uint8Array): Promise<Totals> {
     const { start, end } = prefixSpan(prefix);
-    for (let from: Uint8Array | undefined = start; from !== undefined; ) {
+    for (let from: Uint8Array | undefined = start; from !== undefined;) {
       const rest: KeySpan = { start: from, end };
       const fence = await this.#despiteCompactions(() => this.#endOfListing(rest));
       while (from !== undefined) {
@@ -153,7 +153,10 @@ export class Comparison {
         side.revision > fileRevision && (row?.modRevision ?? Infinity) > fileRevision,
     );
     const variants = variantsOf(mayBeNewer ? members : all);
-    if (variants.length === 1) return void this.totals.undecided++;
+    if (variants.length === 1) {
+      this.totals.undecided++;
+      return;
+    }
     this.totals.differing++;
     const what = new Set(
       variants.flatMap(({ row }) => variants.flatMap((other) => aspectsOf(row, other.row))),

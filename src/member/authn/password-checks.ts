@@ -72,8 +72,7 @@ export class PasswordChecks implements Passwords {
       const error = new ServerError('SERVER_TOO_MANY_REQUESTS', 'too many requests');
       this.#fail(oldest as Attempt, error);
     }
-    let resolve!: Attempt['resolve'];
-    const result = new Promise<boolean>((resolveResult) => (resolve = resolveResult));
+    const { promise: result, resolve } = Promise.withResolvers<boolean>();
     const attempt: Attempt = { ...credentials, digest, callers: [], result, resolve };
     this.#attempts.set(digest, attempt);
     this.#rejections.add(attempt);

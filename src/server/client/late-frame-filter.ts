@@ -1,8 +1,8 @@
 /**
  * Sits between a socket and Node's HTTP/2 session, and drops the frames of streams that have been reset.
  *
- * A server sends such frames until it has read the reset. nghttp2 1.67 and later count each as a
- * "glitch", and close the connection after about 1,000. Node has no option for that limit, and one
+ * A server sends such frames until it has read the reset. nghttp2 counts each as a
+ * "glitch", and closes the connection after about 1,000. Node has no option for that limit, and one
  * cancelled watch can exceed it.
  */
 import type { OnReadOpts, Socket } from 'node:net';
@@ -11,15 +11,6 @@ import { FRAME_HEADER_BYTES, FrameType, readU31, writeFrameHeader } from '../../
 
 /** The session must send these. Without a dynamic table, no header block depends on a dropped one. */
 export const FILTER_SETTINGS = { headerTableSize: 0 } as const;
-
-/**
- * The filter costs CPU time, so an older nghttp2 gets the socket itself. A shared library may be newer
- * than the version that Node reports, which is that of its build.
- */
-export function needsFilter(nghttp2: string | undefined, isShared: boolean): boolean {
-  const [, minor] = /^1\.(\d+)\./.exec(nghttp2 ?? '') ?? [];
-  return isShared || minor === undefined || Number(minor) >= 67;
-}
 
 const READ_BYTES = 256 * 1024;
 

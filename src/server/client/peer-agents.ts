@@ -70,7 +70,7 @@ class PlainAgent extends Agent {
   }
 }
 
-/** The undocumented method through which a request gets its socket. Node 20 to 26 have it. */
+/** The undocumented method through which a request gets its socket. */
 interface RequestQueue {
   addRequest(request: ClientRequest, options: RequestOptions): void;
 }

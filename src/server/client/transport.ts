@@ -8,14 +8,13 @@ import {
   type OutgoingHttpHeaders,
 } from 'node:http2';
 import type { OnReadOpts, Socket } from 'node:net';
-import type { Duplex } from 'node:stream';
 import { messageOf } from '../../base/error-text.ts';
 import type { Scheduler, Timer } from '../../base/ports/scheduler.ts';
 import { type RunningClock, Timeout } from '../../base/running-time.ts';
 import { FLOOD_LIMITS, HEADER_LIST_BYTES_MAX } from '../../http2/index.ts';
 import { ClientError } from './errors.ts';
 import { type KeepAliveRules, keepAlive } from './keep-alive.ts';
-import { FILTER_SETTINGS, LateFrameFilter, needsFilter } from './late-frame-filter.ts';
+import { FILTER_SETTINGS, LateFrameFilter } from './late-frame-filter.ts';
 
 /** A transport passes through these in order, and may skip some. Only `ready` takes new streams. */
 export type TransportState = 'connecting' | 'ready' | 'draining' | 'closed';
@@ -59,11 +58,6 @@ const RESET_COST_MS = 1000 / FLOOD_LIMITS.resets.perSecond;
 /** How long a drained connection waits for the server to close its side. */
 const CLOSE_MS_MAX = 1000;
 
-const NEEDS_FILTER = needsFilter(
-  process.versions['nghttp2'],
-  Reflect.get(process.config.variables, 'node_shared_nghttp2') === true,
-);
-
 const { NGHTTP2_CANCEL, NGHTTP2_ENHANCE_YOUR_CALM, NGHTTP2_REFUSED_STREAM } = constants;
 
 export class Transport {
@@ -79,8 +73,7 @@ export class Transport {
   /** Not a Set, whose discarded tables would carry completed calls into V8's old generation. */
   readonly owners: StreamOwner[] = [];
   readonly scheme: 'http' | 'https';
-  readonly #filter: LateFrameFilter | undefined;
-  readonly #socket: Duplex;
+  readonly #filter: LateFrameFilter;
   readonly #session: ClientHttp2Session;
   readonly #ports: TransportPorts;
   readonly #resetsMax: number;
@@ -96,22 +89,21 @@ export class Transport {
     rules: TransportRules,
     ports: TransportPorts,
   ) {
-    const filter = NEEDS_FILTER ? new LateFrameFilter(dial) : undefined;
-    const socket = filter?.socket ?? dial({});
+    const filter = new LateFrameFilter(dial);
+    const { socket } = filter;
     const session = connect('http://server', {
-      createConnection: () => filter ?? socket,
+      createConnection: () => filter,
       maxSessionMemory: SESSION_MEMORY_MB,
       // Node closes the connection for larger headers, by default above 64 KiB.
       maxSendHeaderBlockLength: HEADER_LIST_BYTES_MAX,
       settings: {
-        ...(filter && FILTER_SETTINGS),
+        ...FILTER_SETTINGS,
         enablePush: false,
         initialWindowSize: STREAM_WINDOW_BYTES,
       },
     });
     this.scheme = 'encrypted' in socket ? 'https' : 'http';
     this.#filter = filter;
-    this.#socket = filter ?? socket;
     this.#session = session;
     this.#ports = ports;
     this.#resetsMax = rules.resetsMax ?? RESETS_MAX;
@@ -156,7 +148,7 @@ export class Transport {
   /** Opens a stream, which `owner` must {@link release} when it closes. Throws for invalid headers. */
   request(headers: OutgoingHttpHeaders, owner: StreamOwner): ClientHttp2Stream {
     const stream = this.#session.request(headers);
-    this.#filter?.openStreams.add(stream.id ?? 0);
+    this.#filter.openStreams.add(stream.id ?? 0);
     this.isUsed = true;
     owner.slot = this.owners.push(owner) - 1;
     if ((stream.id ?? Infinity) >= STREAM_ID_MAX) this.drain();
@@ -164,19 +156,19 @@ export class Transport {
   }
 
   /**
-   * Stream events are emitted while nghttp2 parses its input. A reset at that time can make Node up
-   * to 24 free the stream twice, which aborts the process.
+   * Stream events are emitted while nghttp2 parses its input. A reset at that time has made Node
+   * free the stream twice, which aborts the process.
    */
   reset(stream: ClientHttp2Stream): void {
     setImmediate(() => {
-      this.#filter?.openStreams.delete(stream.id ?? 0);
+      this.#filter.openStreams.delete(stream.id ?? 0);
       stream.close(NGHTTP2_CANCEL);
       this.#countReset();
     });
   }
 
   release(owner: StreamOwner, { id = 0 }: ClientHttp2Stream): void {
-    this.#filter?.openStreams.delete(id);
+    this.#filter.openStreams.delete(id);
     const last = this.owners.pop();
     if (last !== undefined && last !== owner) {
       last.slot = owner.slot;
@@ -209,7 +201,7 @@ export class Transport {
     this.#ports.scheduler.defer(() => {
       this.#session.destroy(error);
       // A session closes only after its socket, which can wait for ever for a server that is gone.
-      this.#socket.destroy();
+      this.#filter.destroy();
     });
     this.#enter('closed');
   }

@@ -54,9 +54,7 @@ function withWebSockets({ access, gateway }: ApiPorts, onRequest: RequestListene
   };
   const server = httpServer(onRequest, acceptsWebSocket);
   server.on('upgrade', (request: IncomingMessage, socket: Duplex, head: Buffer) => {
-    if (acceptsWebSocket(request))
-      void gateway?.upgrade({ request, socket, head }, pathOf(request));
-    else ignoreUpgrade(server, { request, socket, head });
+    void gateway?.upgrade({ request, socket, head }, pathOf(request));
   });
   return server;
 }
@@ -96,23 +94,4 @@ function handlerOf(
 /** The path used for routing, with `/v3beta/` and `/v3alpha/` rewritten to `/v3/`. */
 function pathOf(request: IncomingMessage): string {
   return currentPath(requestUrl(request)?.pathname ?? '');
-}
-
-/**
- * Serves an upgrade request as a normal request: HTTP lets a server ignore unsupported protocols.
- * Node before 22.21 detaches such a socket from the server, so this pushes the request back onto
- * the socket without its `Upgrade` header, and emits the connection again.
- */
-function ignoreUpgrade(
-  server: HttpServer,
-  { request, socket, head }: { request: IncomingMessage; socket: Duplex; head: Buffer },
-): void {
-  const { method, url, httpVersion, rawHeaders } = request;
-  let text = `${method} ${url} HTTP/${httpVersion}\r\n`;
-  for (let at = 0; at < rawHeaders.length; at += 2) {
-    const name = rawHeaders[at] as string;
-    if (name.toLowerCase() !== 'upgrade') text += `${name}: ${rawHeaders[at + 1]}\r\n`;
-  }
-  socket.unshift(Buffer.concat([Buffer.from(`${text}\r\n`, 'latin1'), head]));
-  server.emit('connection', socket);
 }

@@ -41,11 +41,6 @@ interface ParseError {
   readonly bytesParsed?: number;
 }
 
-interface Options extends ServerOptions {
-  /** Decides whether to accept an `Upgrade` request. Available since Node 22.21. */
-  readonly shouldUpgradeCallback?: (request: IncomingMessage) => boolean;
-}
-
 /**
  * Makes a server that does not listen itself. It has no request or idle timeout, since a watch can
  * last for hours; TCP keepalive detects clients that are gone.
@@ -54,7 +49,7 @@ export function httpServer(
   onRequest: RequestListener,
   upgrades?: (request: IncomingMessage) => boolean,
 ): HttpServer {
-  const options: Options = {
+  const options: ServerOptions = {
     requestTimeout: 0,
     keepAliveTimeout: 0,
     maxHeaderSize: HTTP_HEADER_BYTES_MAX,

@@ -29,7 +29,7 @@ export class ListenError extends CodedError<ListenErrorCode> {
 /** The options and connection handler of one listen address. */
 export interface Acceptor {
   readonly callers: CallerKind;
-  /** Whether to set SO_REUSEPORT. Has no effect unless {@link canReusePorts}. */
+  /** Whether to set SO_REUSEPORT. */
   readonly reusesPort?: boolean;
   /** Logs accept failures. */
   readonly logger: Logger;
@@ -37,14 +37,6 @@ export interface Acceptor {
   readonly pauses?: boolean;
   readonly onConnection: (socket: Socket) => void;
 }
-
-/** Node's types do not know the option yet. */
-type Address = ListenOptions & { readonly reusePort?: boolean };
-
-const [NODE_MAJOR = 0, NODE_MINOR = 0] = process.versions.node.split('.').map(Number);
-
-/** Whether this version of Node can listen with SO_REUSEPORT. */
-export const canReusePorts: boolean = NODE_MAJOR > 22 || (NODE_MAJOR === 22 && NODE_MINOR >= 12);
 
 /** HTTP/1 clients may half-close after their request, as node:http's own listener allows. */
 const SERVER_OPTIONS = {
@@ -65,7 +57,7 @@ export async function listenOn(
   const server = createServer({ ...SERVER_OPTIONS, pauseOnConnect: pauses }, (socket) => {
     if (reserve.admits(socket)) onConnection(socket);
   });
-  const address: Address = { ...(await addressOf(url)), reusePort: reusesPort };
+  const address: ListenOptions = { ...(await addressOf(url)), reusePort: reusesPort };
   await new Promise<void>((resolve, reject) => {
     server.once('error', (error) => reject(listenError(url.text, error)));
     server.listen(address, resolve);

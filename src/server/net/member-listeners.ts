@@ -29,7 +29,6 @@ import { hostPort } from './connection-origin.ts';
 import type { ConnectionTable } from './connection-table.ts';
 import { isProbe } from './first-bytes.ts';
 import { httpServer } from './http-server.ts';
-import { canReusePorts } from './listen-on.ts';
 import { type ListeningPort, ListeningPorts } from './listening-ports.ts';
 import { onCleanPaths } from './request-target.ts';
 import { CertificateExpiry, type CertificateSource } from './tls/certificate-expiry.ts';
@@ -305,10 +304,6 @@ function logSocketReuse({ socketReuse }: Config, logger: NamedLogger): void {
   const { address, port } = socketReuse;
   if (!address && !port) return;
   logger.info('configuring socket options', { 'reuse-address': address, 'reuse-port': port });
-  if (!port || canReusePorts) return;
-  logger.warn('--socket-reuse-port has no effect: it needs Node.js 22.12 or newer', {
-    'node-version': process.version,
-  });
 }
 
 function clientPoints({ listenClientUrls, listenClientHttpUrls }: Config): readonly ListenPoint[] {

@@ -33,7 +33,7 @@ export class SocketEnd extends Duplex {
 
   override _write(chunk: Buffer, _encoding: BufferEncoding, onConsumed: () => void): void {
     const other = this.#other;
-    // After an empty chunk, with which a response ends, Node.js 20 may not call `_read` again.
+    // After an empty chunk, with which a response ends, Node may not call `_read` again.
     if (other === undefined || other.destroyed || chunk.length === 0) {
       onConsumed();
       return;

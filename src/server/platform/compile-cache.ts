@@ -1,16 +1,10 @@
 /**
- * Keeps V8's compiled code between starts, on Node.js 22 and later. Node checks each entry against
- * its source and the V8 version. Like `node-version.ts`, this file must parse on Node 12.
+ * Keeps V8's compiled code between starts. Node checks each entry against its source and the V8
+ * version. Like `node-version.ts`, this file must parse on Node 12.
  */
 import { existsSync, lstatSync, mkdirSync } from 'node:fs';
 import nodeModule from 'node:module';
 import { dirname } from 'node:path';
-
-/** The part of `node:module` that Node.js 20 lacks. */
-interface CompileCacheApi {
-  readonly enableCompileCache?: (directory: string) => unknown;
-  readonly flushCompileCache?: () => void;
-}
 
 /**
  * Calls `load` with the cache in `directory`, or without it if that directory is unusable. The
@@ -18,17 +12,11 @@ interface CompileCacheApi {
  * `/tmp`, which another user could create first. `NODE_COMPILE_CACHE` and
  * `NODE_DISABLE_COMPILE_CACHE` take precedence.
  */
-export function withCompileCache(
-  directory: string,
-  load: () => void,
-  api = nodeModule as CompileCacheApi,
-): void {
-  const { enableCompileCache, flushCompileCache } = api;
-  if (enableCompileCache !== undefined && makePrivateDirectory(directory))
-    enableCompileCache(directory);
+export function withCompileCache(directory: string, load: () => void): void {
+  if (makePrivateDirectory(directory)) nodeModule.enableCompileCache(directory);
   load();
   // Node would write the cache at exit, but a server is usually terminated by a signal.
-  if (flushCompileCache !== undefined) flushCompileCache();
+  nodeModule.flushCompileCache();
 }
 
 /** Returns whether the directory now exists, and only this user has access to it. */

@@ -28,7 +28,7 @@ export const DIALLING = {
 
 /** Adds TCP keepalive and readable errors to a socket created with {@link DIALLING}; returns it. */
 export function prepared<S extends Socket>(socket: S): S {
-  // Before Node 24 the option `keepAlive` does nothing for TLS.
+  // Not the option `keepAlive`, which makes an agent pool its connections.
   socket.once('connect', () => socket.setKeepAlive(true, TCP_KEEPALIVE_MS));
   // If all addresses fail, Node emits an AggregateError with an empty message.
   socket.once('error', (error) => {

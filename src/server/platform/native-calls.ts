@@ -12,11 +12,6 @@ const [BUSY, STOPPING] = [0, 1];
 /** A call that takes longer waits for a hung disk, and must not hold up the other exit listeners. */
 const EXIT_WAIT_MS = 5000;
 
-/** ES2024, but in every supported Node.js. */
-interface AsyncAtomics {
-  waitAsync(flags: Int32Array, index: number, value: number): { readonly value: unknown };
-}
-
 /** Undefined in a thread that {@link newGuardedThread} has not made. */
 const ownFlags = getEnvironmentData(FLAGS_KEY) as Int32Array | undefined;
 /** This thread's native calls that have not returned. */
@@ -100,8 +95,7 @@ export async function stopThread(worker: Worker): Promise<void> {
   Atomics.store(flags, STOPPING, 1);
   // The wait does not keep the process alive.
   worker.ref();
-  while (Atomics.load(flags, BUSY) === 1)
-    await (Atomics as unknown as AsyncAtomics).waitAsync(flags, BUSY, 1).value;
+  while (Atomics.load(flags, BUSY) === 1) await Atomics.waitAsync(flags, BUSY, 1).value;
   await worker.terminate();
 }
 

@@ -111,8 +111,8 @@ export class ConnectionThread {
       handoff: this.#sender.handoff,
       connections: this.#connections,
     };
-    let onExit!: (cause: unknown) => void;
-    this.#exited = new Promise((resolve) => (onExit = resolve)).then((cause) => this.#fail(cause));
+    const { promise: exited, resolve: onExit } = Promise.withResolvers<unknown>();
+    this.#exited = exited.then((cause) => this.#fail(cause));
     const connected = Promise.all([this.#start(workerData, onExit), this.#sender.connected]).then(
       () => this.#run(),
       (error: unknown) => this.#fail(error),

@@ -16,7 +16,7 @@ export function threadsFor(cores: number): number {
 
 /**
  * The number of CPUs available to this process, possibly fractional. Reads the cgroup CPU quota,
- * because `availableParallelism` ignores it in Node 20.
+ * because `availableParallelism` misses it in a parent group, and in some layouts of cgroup v1.
  */
 export function usableCores(read: ReadText = readOrEmpty): number {
   return Math.min(availableParallelism(), cgroupCpus(read));

@@ -2,7 +2,7 @@
  * The control messages between the main thread and a connection thread. They share the worker's
  * port with the relay's batches, which are posted as {@link PostedBatch}es, so the two are ordered.
  */
-import type { MessagePort } from 'node:worker_threads';
+import type { MessagePort, Transferable } from 'node:worker_threads';
 import type { Chunks } from '../../base/chunks.ts';
 import type { LogFields, Logger } from '../../base/ports/logger.ts';
 import type { RelayPlan } from '../../grpc/index.ts';
@@ -77,7 +77,7 @@ export type PostedBatch = ArrayBuffer | [batch: ArrayBuffer, chunks: Chunks];
 
 /** Posts a relay batch, which must span its whole buffer. Neither it nor `chunks` may be used afterwards. */
 export function postBatch(
-  port: Pick<MessagePort, 'postMessage'>,
+  port: { postMessage(message: unknown, transfer: Transferable[]): void },
   batch: Uint8Array,
   chunks?: Chunks,
 ): void {

@@ -222,7 +222,9 @@ async function freeze(member: MemberProcess): Promise<void> {
 async function askedAlone(cluster: LiveCluster, survivor: MemberProcess): Promise<Alone> {
   const client = cluster.client(survivor);
   let responses = 0;
-  const onResponse = (): void => void responses++;
+  const onResponse = (): void => {
+    responses++;
+  };
   const options = { metadata: NEEDS_LEADER, untilAnswer: false, onResponse };
   const streams = [
     stream(client, WATCH, { createRequest: { key: 'w' } }, options),

@@ -59,13 +59,11 @@ async function withMember(
 }
 
 /**
- * Anonymous memory: 59 MiB just after the start and 46 MiB at rest, plus 11 MiB for each thread.
- * From Node.js 24 on, a thread takes 24 MiB at first, and 19 MiB at rest: V8 keeps the 8 MiB of its
- * young generation (`presizeYoungGenerations`) resident, of which Node.js 20 keeps 0.3 MiB.
+ * Anonymous memory: 59 MiB just after the start and 46 MiB at rest. A thread takes 24 MiB at first, and
+ * 19 MiB at rest: V8 keeps the 8 MiB of its young generation (`presizeYoungGenerations`) resident.
  * Mapped files are left out, since how much of them is resident depends on the page cache.
  */
-const REST_MIB_MAX =
-  50 + (Number.parseInt(process.versions.node, 10) < 24 ? 13 : 20) * CONNECTION_THREADS;
+const REST_MIB_MAX = 50 + 20 * CONNECTION_THREADS;
 
 interface LogLine {
   readonly level: string;

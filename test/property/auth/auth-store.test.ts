@@ -1,7 +1,7 @@
 /** Compares the auth store with a reference model: plain lists, searched for each query. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { AuthError, type AuthStore } from '../../../src/auth/index.ts';
 import { fromLatin1 } from '../../../src/base/bytes.ts';
 import {
@@ -138,9 +138,9 @@ function bytesOf(range: { key: string; rangeEnd: string }): {
 }
 
 describe('auth store against a reference model', () => {
-  it('AUTH-I5: results, users, roles and permissions match after any commands and restarts', () => {
+  it('AUTH-I5: results, users, roles and permissions match after any commands and restarts', async () => {
     let allowed = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 120, size: 'max' }), (steps) => {
         const run = new Run();
         run.play(steps);

@@ -1,7 +1,7 @@
 /** Compares KeyRanges with a reference model: a list of ranges, queried one key at a time. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { type KeyRange, KeyRanges } from '../../../src/auth/key-ranges.ts';
 import { latin1 } from '../../../src/base/bytes.ts';
 
@@ -36,9 +36,9 @@ function covers(ranges: readonly KeyRange[], { key: start, rangeEnd: end }: KeyR
 }
 
 describe('key ranges against a reference model', () => {
-  it('AUTH-I1: covers() matches the model for random ranges and queries', () => {
+  it('AUTH-I1: covers() matches the model for random ranges and queries', async () => {
     let covered = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(range, { maxLength: 8 }),
         fc.array(range, { minLength: 1 }),

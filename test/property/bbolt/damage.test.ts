@@ -5,7 +5,7 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { defined } from '../../../src/base/assert.ts';
 import { latin1 } from '../../../src/base/bytes.ts';
 import { BboltError } from '../../../src/bbolt/bbolt-error.ts';
@@ -156,8 +156,8 @@ const fieldOffset = fc
   .tuple(fc.integer({ min: 2, max: PAGES - 1 }), fc.nat({ max: 40 }))
   .map(([page, word]) => page * PAGE_BYTES + word * 4);
 
-test('corruption: BBOLT-I3 BBOLT-I4 with several bad fields, reads stay bounded', () => {
-  fc.assert(
+test('corruption: BBOLT-I3 BBOLT-I4 with several bad fields, reads stay bounded', async () => {
+  await fc.assert(
     fc.property(
       fc.array(fc.tuple(fieldOffset, edgeValue), { minLength: 1, maxLength: 6 }),
       (changes) => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { equalBytes, fromLatin1, latin1 } from '../../../src/base/bytes.ts';
 import {
   allRows,
@@ -53,8 +53,8 @@ const pageBytes = fc.constantFrom(1024, 4096, 65_536);
 const pairs = (found: readonly { key: Uint8Array; value: Uint8Array }[]): [string, string][] =>
   found.map((row) => [latin1(row.key), latin1(row.value)]);
 
-test('bbolt: BBOLT-I6 BBOLT-I7 random buckets and rows round-trip in a valid file', () => {
-  fc.assert(
+test('bbolt: BBOLT-I6 BBOLT-I7 random buckets and rows round-trip in a valid file', async () => {
+  await fc.assert(
     fc.property(content, pageBytes, (buckets, bytesPerPage) => {
       const bytes = streamed(buckets, bytesPerPage);
       const file = open(bytes);
@@ -69,8 +69,8 @@ test('bbolt: BBOLT-I6 BBOLT-I7 random buckets and rows round-trip in a valid fil
   );
 });
 
-test('bbolt: BBOLT-I4 seek, first, last, get, count and skip match a sorted list', () => {
-  fc.assert(
+test('bbolt: BBOLT-I4 seek, first, last, get, count and skip match a sorted list', async () => {
+  await fc.assert(
     fc.property(rows, fc.array(key), fc.integer({ min: 1, max: 50 }), (all, seekKeys, rowsMax) => {
       const model = Object.fromEntries(all);
       const sorted = sortedEntries(model);

@@ -7,7 +7,7 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import { after, before, describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { EMPTY_BYTES } from '../../../src/base/bytes.ts';
 import { utf8Bytes } from '../../../src/base/utf8.ts';
 import type {
@@ -51,10 +51,13 @@ const TABLE: ServiceTable = new Map(
 
 const random = new SeededRandom(SEED);
 
-function randomRequest(): Uint8Array {
+async function randomRequest(): Promise<Uint8Array> {
   const routes = [...ROUTES];
   const [path, { request }] = routes[random.below(routes.length)] as [string, ApiMethod];
-  const [pair] = fc.sample(arbitraryMessage(request), { seed: random.below(2 ** 31), numRuns: 1 });
+  const [pair] = await fc.sample(arbitraryMessage(request), {
+    seed: random.below(2 ** 31),
+    numRuns: 1,
+  });
   const body = [...jsonFromMessage(request, request.encode(pair?.message ?? {}))].join('');
   const length = `Content-Length: ${Buffer.byteLength(body)}`;
   const text = `POST ${path} HTTP/1.1\r\nHost: a\r\nGrpc-Timeout: 1S\r\n${length}\r\n\r\n${body}`;
@@ -83,7 +86,7 @@ describe(`hostile HTTP (SEED=${SEED})`, () => {
   it('GATEWAY-I8: corrupt requests get 200, 4xx, 501 or a close, and no crash', async (t) => {
     const statuses = new Map<string, number>();
     for (let made = 0; made < CONNECTIONS; made += CONCURRENCY) {
-      const requests = Array.from({ length: CONCURRENCY }, randomRequest);
+      const requests = await Promise.all(Array.from({ length: CONCURRENCY }, randomRequest));
       const responses = await Promise.all(requests.map((each) => exchange(endpoint.port, each)));
       for (const [at, response] of responses.entries()) {
         const status = /^HTTP\/1\.1 ((?:200|4\d\d|501) )/.exec(response)?.[1] ?? 'none';

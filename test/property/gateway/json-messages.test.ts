@@ -1,7 +1,7 @@
 /** Property tests of the protobuf-JSON round trip, and of parsing JSON in arbitrary chunks. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { utf8Bytes } from '../../../src/base/utf8.ts';
 import { SERVICES } from '../../../src/pb/index.ts';
 import { JsonError } from '../../../src/server/http/json/json-error.ts';
@@ -74,8 +74,8 @@ const nearlyJson = fc
 
 describe(`JSON of the gateway (SEED=${SEED})`, () => {
   for (const codec of CODECS) {
-    it(`GATEWAY-I6: ${codec.typeName}: message -> JSON -> the same bytes`, () => {
-      fc.assert(
+    it(`GATEWAY-I6: ${codec.typeName}: message -> JSON -> the same bytes`, async () => {
+      await fc.assert(
         fc.property(arbitraryMessage(codec), ({ message }) => {
           const bytes = codec.encode(message);
           const json = [...jsonFromMessage(codec, bytes)].join('');
@@ -87,9 +87,9 @@ describe(`JSON of the gateway (SEED=${SEED})`, () => {
     });
   }
 
-  it('GATEWAY-I7: accepts exactly what JSON.parse accepts, however the input is chunked', () => {
+  it('GATEWAY-I7: accepts exactly what JSON.parse accepts, however the input is chunked', async () => {
     let rejected = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(fc.json(), nearlyJson), fc.array(fc.nat()), (text, offsets) => {
         const bytes = utf8Bytes(text);
         const found = valuesIn(splitAt(bytes, offsets));

@@ -1,7 +1,7 @@
 /** Checks the timing wheel against a plain map of all deadlines. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Deadlines, type Expiring } from '../../../src/grpc/deadlines.ts';
 import { ManualTime } from '../../support/core/grpc/fake-server.ts';
 
@@ -33,7 +33,7 @@ const step = fc.oneof(
   fc.record({ pass: fc.oneof(fc.nat(20), fc.nat(30_000)) }),
 );
 
-test('Deadlines: each fires once and on time, unless it was removed (GRPC-I7)', () => {
+test('Deadlines: each fires once and on time, unless it was removed (GRPC-I7)', async () => {
   const check = fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
     const time = new ManualTime();
     const deadlines = new Deadlines(time, time);
@@ -74,5 +74,5 @@ test('Deadlines: each fires once and on time, unless it was removed (GRPC-I7)', 
     time.pass(40_000);
     assert.deepEqual([waiting.size, time.timers.size], [0, 0]);
   });
-  fc.assert(check, { seed: SEED, numRuns: 300 });
+  await fc.assert(check, { seed: SEED, numRuns: 300 });
 });

@@ -1,7 +1,7 @@
 /** A body yields the same messages however it is split, and whenever it is read. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { concatBytes } from '../../../src/base/bytes.ts';
 import { framedMessage } from '../../../src/grpc/message-prefix.ts';
 import { MessageReader } from '../../../src/grpc/message-reader.ts';
@@ -19,7 +19,7 @@ const chunks = fc.array(
   { maxLength: 60 },
 );
 
-test('MessageReader: any split of the bytes -> the same messages (GRPC-I6)', () => {
+test('MessageReader: any split of the bytes -> the same messages (GRPC-I6)', async () => {
   const check = fc.property(messages, chunks, fc.nat(20), (sent, cuts, tail) => {
     const all = concatBytes(sent.map((one) => framedMessage(one.flag, one.message)));
     const cut = Math.max(0, all.length - tail);
@@ -57,7 +57,7 @@ test('MessageReader: any split of the bytes -> the same messages (GRPC-I6)', () 
     );
     assert.equal(reader.isInMessage, cut - whole.bytes >= 5);
   });
-  fc.assert(check, { seed: SEED, numRuns: 300 });
+  await fc.assert(check, { seed: SEED, numRuns: 300 });
 });
 
 /** The number and total size of the complete messages in the first `cut` bytes. */

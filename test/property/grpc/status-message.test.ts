@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { decodeStatusMessage, encodeStatusMessage } from '../../../src/grpc/status-message.ts';
 
 const SEED = Number(process.env['SEED'] ?? 20261120);
 
-test('encodeStatusMessage: any text round-trips, and is encoded as printable ASCII', () => {
+test('encodeStatusMessage: any text round-trips, and is encoded as printable ASCII', async () => {
   const text = fc.string({ unit: 'grapheme', maxLength: 40 });
   const check = fc.property(text, (message) => {
     const encoded = encodeStatusMessage(message);
@@ -13,5 +13,5 @@ test('encodeStatusMessage: any text round-trips, and is encoded as printable ASC
     assert.equal(decodeURIComponent(encoded), message);
     assert.equal(decodeStatusMessage(encoded), message);
   });
-  fc.assert(check, { seed: SEED, numRuns: 500 });
+  await fc.assert(check, { seed: SEED, numRuns: 500 });
 });

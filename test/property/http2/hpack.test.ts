@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   encodeHeaderBlock,
   HeaderField,
@@ -41,9 +41,9 @@ function tryDecode(decoder: HpackDecoder, bytes: Uint8Array, start = 0, end = by
 }
 
 describe(`HPACK (SEED=${SEED})`, () => {
-  it('random blocks and table sizes -> match the reference model (HPACK-I1, I4, I6)', () => {
+  it('random blocks and table sizes -> match the reference model (HPACK-I1, I4, I6)', async () => {
     let evicted = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(anyBlock, { maxLength: 12 }),
         anyListBytesMax,
@@ -70,11 +70,11 @@ describe(`HPACK (SEED=${SEED})`, () => {
     assert.ok(evicted > 50, 'tables that overflow are among the cases');
   });
 
-  it('truncated or mutated blocks -> fields or HpackError (HPACK-I2, I3)', () => {
+  it('truncated or mutated blocks -> fields or HpackError (HPACK-I2, I3)', async () => {
     const seen = { rejected: 0, decoded: 0 };
     const listBytesMax = 2000;
     const anyChange = fc.record({ at: fc.nat(), byte: fc.nat(255) });
-    fc.assert(
+    await fc.assert(
       fc.property(anyBlock, anyBlock, anyChange, (first, second, { at, byte }) => {
         const model = new HpackModel();
         const before = model.encode(first).block;
@@ -96,8 +96,8 @@ describe(`HPACK (SEED=${SEED})`, () => {
     assert.ok(seen.rejected > 100 && seen.decoded > 100, JSON.stringify(seen));
   });
 
-  it('bytes outside [start, end) do not affect decoding (HPACK-I2)', () => {
-    fc.assert(
+  it('bytes outside [start, end) do not affect decoding (HPACK-I2)', async () => {
+    await fc.assert(
       fc.property(
         fc.uint8Array({ maxLength: 40 }),
         fc.uint8Array(),
@@ -114,11 +114,11 @@ describe(`HPACK (SEED=${SEED})`, () => {
     );
   });
 
-  it('any header list round-trips, whatever the dynamic table holds (HPACK-I5)', () => {
+  it('any header list round-trips, whatever the dynamic table holds (HPACK-I5)', async () => {
     const unit = fc.nat(255).map((code) => String.fromCharCode(code));
     const anyName = fc.oneof(fc.constantFrom(':status', 'content-type'), fc.string({ unit }));
     const anyValue = fc.oneof(fc.constantFrom('200', '404'), fc.string({ unit, maxLength: 300 }));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.tuple(anyName, anyValue)), anyBlock, (pairs, earlier) => {
         const decoder = roomyDecoder();
         const block = encodeHeaderBlock(pairs);

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { type ClientHttp2Stream, constants } from 'node:http2';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { encodeHeaderBlock } from '../../../src/http2/hpack/index.ts';
 import {
   ErrorCode,
@@ -138,7 +138,7 @@ function randomExchange(random: SeededRandom): Exchange {
 
 test('http2: H2-I2 random requests from Node’s client -> each completes or aborts', async () => {
   await fc.assert(
-    fc.asyncProperty(fc.nat(), async (seed) => {
+    fc.property(fc.nat(), async (seed) => {
       const random = new SeededRandom(seed);
       const acceptor = new Responders();
       const { session, connection } = nodeSession(acceptor, {

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { fromLatin1, latin1 } from '../../../src/base/bytes.ts';
 import { Bucket } from '../../../src/base/ports/backend.ts';
 import { runSteps } from '../../../src/base/steps.ts';
@@ -209,8 +209,8 @@ class Run {
 }
 
 describe('lessor', () => {
-  it('LEASE-I7 any sequence of operations matches the reference model', () => {
-    fc.assert(
+  it('LEASE-I7 any sequence of operations matches the reference model', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 80, size: 'max' }), (steps) => {
         new Run().play(steps);
       }),

@@ -1,7 +1,7 @@
 /** A store whose compactions skip stretches of rows, compared with one that reads every row. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Bucket } from '../../../src/base/ports/backend.ts';
 import { KvHash } from '../../../src/mvcc/hash/kv-hash.ts';
 import { deleteOp, ok, putOp } from '../../support/core/mvcc/requests.ts';
@@ -80,7 +80,7 @@ describe('MVCC-I14: compactions that skip rows', () => {
     const skipped = t.mock.method(KvHash.prototype, 'addLive');
     const commands = fc.array(command, { minLength: 30, maxLength: 90, size: 'max' });
     await fc.assert(
-      fc.asyncProperty(commands, fc.integer({ min: 1, max: 4 }), async (steps, batchLimit) => {
+      fc.property(commands, fc.integer({ min: 1, max: 4 }), async (steps, batchLimit) => {
         const skippedBefore = skipped.mock.callCount();
         const expected = await run(steps, 1000);
         assert.equal(skipped.mock.callCount(), skippedBefore);

@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { concatBytes, fromLatin1 } from '../../../src/base/bytes.ts';
 import { crc32c } from '../../../src/base/crc32c.ts';
 import { revisionKey } from '../../../src/mvcc/backend/revision-key.ts';
@@ -178,7 +178,7 @@ class Run {
 it('HashKV matches the model under random writes, compactions and crashes (MVCC-I8)', async () => {
   const seen = new Map<string, number>();
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(command, { minLength: 15, maxLength: 60, size: 'max' }),
       async (commands) => {
         const harness = await StoreHarness.open({

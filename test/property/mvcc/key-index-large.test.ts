@@ -1,7 +1,7 @@
 /** Trees of several levels: too large to compare with the model after every step. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { EMPTY_BYTES, fromLatin1, latin1 } from '../../../src/base/bytes.ts';
 import { runSteps } from '../../../src/base/steps.ts';
 import { KeyIndex, NO_SLOT } from '../../../src/mvcc/key-index.ts';
@@ -69,13 +69,13 @@ describe('key index: trees of several levels', () => {
   });
 
   for (const [order, numberOf] of Object.entries(orders)) {
-    it(`IDX-I1, IDX-I2, IDX-I3 ${order} puts, then partial deletes -> the tree stays valid`, () => {
+    it(`IDX-I1, IDX-I2, IDX-I3 ${order} puts, then partial deletes -> the tree stays valid`, async () => {
       const share = fc.record({
         modulus: fc.integer({ min: 2, max: 9 }),
         runs: fc.boolean(),
         keysMax: fc.integer({ min: 1, max: 2000 }),
       });
-      fc.assert(
+      await fc.assert(
         fc.property(fc.array(share, { minLength: 1, maxLength: 4 }), (shares) => {
           const index = new KeyIndex({ slabBytes: 4096 });
           const prefix = '/registry/pods/';

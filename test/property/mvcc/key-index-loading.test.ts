@@ -1,7 +1,7 @@
 /** An index that is loaded in bulk, compared with one that takes the same revisions one by one. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { EMPTY_BYTES, fromLatin1, latin1 } from '../../../src/base/bytes.ts';
 import { runSteps } from '../../../src/base/steps.ts';
 import { STEP_KEYS } from '../../../src/mvcc/index/in-steps.ts';
@@ -64,13 +64,13 @@ function changesOf(count: number, keyOf: (i: number) => string): Change[] {
 }
 
 describe('key index: loading', () => {
-  it('IDX-I7 loads keys with NUL and 0xff bytes that are prefixes of one another', () => {
+  it('IDX-I7 loads keys with NUL and 0xff bytes that are prefixes of one another', async () => {
     const key = fc.string({ unit: fc.constantFrom('\0', 'a', '\xff'), minLength: 1, maxLength: 7 });
     const changes = fc.array(fc.record({ key, tombstone: fc.boolean() }), {
       maxLength: 600,
       size: 'max',
     });
-    fc.assert(
+    await fc.assert(
       fc.property(changes, (some) => void compareLoad(some)),
       { seed: SEED, numRuns: 60 },
     );

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { concatBytes, EMPTY_BYTES, fromLatin1, latin1 } from '../../../src/base/bytes.ts';
 import { runSteps } from '../../../src/base/steps.ts';
 import { KeyIndex, type KeySpan, NO_SLOT } from '../../../src/mvcc/key-index.ts';
@@ -226,8 +226,8 @@ function puts(keys: readonly Uint8Array[]): Step {
 }
 
 describe('key index against a map of arrays', () => {
-  it('IDX-I1 to IDX-I6: random puts, deletes, sliced compactions and ranges -> same results as the model', () => {
-    fc.assert(
+  it('IDX-I1 to IDX-I6: random puts, deletes, sliced compactions and ranges -> same results as the model', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { minLength: 1, maxLength: 25 }), (steps) => {
         const pair = new Pair();
         for (const run of steps) {

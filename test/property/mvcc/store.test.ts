@@ -5,7 +5,7 @@
 
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { compareBytes, fromLatin1, latin1 } from '../../../src/base/bytes.ts';
 import { Bucket } from '../../../src/base/ports/backend.ts';
 import { joinUnspooled } from '../../../src/base/spool.ts';
@@ -437,7 +437,7 @@ function normal(value: unknown): unknown {
 it('store: random entries, reads, compactions and crashes -> the model agrees (MVCC-I1, MVCC-I5, MVCC-I7)', async () => {
   const seen = new Set<string>();
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(command, { minLength: 20, maxLength: 80, size: 'max' }),
       async (commands) => {
         const harness = await StoreHarness.open({

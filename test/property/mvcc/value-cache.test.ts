@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { latin1 } from '../../../src/base/bytes.ts';
 import { ValueCache } from '../../../src/mvcc/value-cache.ts';
 
@@ -77,8 +77,8 @@ function run(steps: readonly Step[]): string[] {
 }
 
 describe('value cache against a map', () => {
-  it('VAL-I1, VAL-I2, VAL-I4 random sets, views, removes and resizes -> the last value or a miss, within the limit', () => {
-    fc.assert(
+  it('VAL-I1, VAL-I2, VAL-I4 random sets, views, removes and resizes -> the last value or a miss, within the limit', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
         const seen = run(steps);
         assert.deepEqual(run(steps), seen, 'the same calls are answered the same way');

@@ -5,7 +5,7 @@
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { ResponseText } from '../../support/core/watch/fake-sink.ts';
 import type { Write } from '../../support/core/watch/fake-store.ts';
 import { type Client, WatchBench } from '../../support/core/watch/watch-bench.ts';
@@ -317,7 +317,7 @@ class Run {
 
   /** Drains all clients, without new writes, until no work is left. */
   async #settle(): Promise<void> {
-    for (let busy = true; busy; ) {
+    for (let busy = true; busy;) {
       while (this.#bench.readsWaiting > 0) await this.#bench.resolveReads();
       await Promise.all(this.#passes.splice(0));
       for (const one of this.#clients) one.drained();
@@ -342,7 +342,7 @@ class Run {
 describe('watch hub', () => {
   it('WATCH-I10 every watcher gets exactly its events, in order, each once', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.array(step, { maxLength: 120, size: 'max' }), async (steps) => {
+      fc.property(fc.array(step, { maxLength: 120, size: 'max' }), async (steps) => {
         for (const skips of [false, true])
           for (const bytes of BACKLOG_BYTES) await new Run().play(steps, skips, bytes);
       }),

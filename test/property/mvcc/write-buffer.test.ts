@@ -5,7 +5,7 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Bucket } from '../../../src/base/ports/backend.ts';
 import { loadMeta } from '../../../src/mvcc/backend/meta.ts';
 import { RevisionGaps } from '../../../src/mvcc/backend/revision-gaps.ts';
@@ -158,7 +158,7 @@ function seed(): number {
 
 test('write buffer: any order of writes, flushes and crashes -> each row exactly once (WB-I5)', async () => {
   await fc.assert(
-    fc.asyncProperty(fc.array(command, { maxLength: 60, size: 'max' }), async (commands) => {
+    fc.property(fc.array(command, { maxLength: 60, size: 'max' }), async (commands) => {
       const run = await Run.start();
       for (const each of commands) {
         await run.step(each);
@@ -175,7 +175,7 @@ test('write buffer: a lost batch, other than the last ones -> startup fails', as
     size: '+1',
   });
   await fc.assert(
-    fc.asyncProperty(entries, fc.nat(), async (plan, pick) => {
+    fc.property(entries, fc.nat(), async (plan, pick) => {
       const backend = await MemoryBackend.open();
       const buffer = await bufferOn(backend);
       let main = 1;

@@ -1,7 +1,7 @@
 /** Every generated codec against protobufjs, which reads the same .proto files by reflection. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { arbitraryMessage, CODECS } from '../../support/core/pb/arbitrary-message.ts';
 import { loadOracle } from '../../support/core/pb/oracle.ts';
 
@@ -17,9 +17,9 @@ describe(`codecs against protobufjs (SEED=${SEED})`, () => {
   });
 
   for (const codec of CODECS) {
-    it(`${codec.typeName}: random values round-trip, and match protobufjs (PB-I1)`, () => {
+    it(`${codec.typeName}: random values round-trip, and match protobufjs (PB-I1)`, async () => {
       const type = oracle.messageType(codec.typeName);
-      fc.assert(
+      await fc.assert(
         fc.property(arbitraryMessage(codec), ({ message, oracleObject }) => {
           const bytes = codec.encode(message);
           assert.deepEqual(bytes, oracle.encode(type, oracleObject));

@@ -1,7 +1,7 @@
 /** Hostile bytes: every codec either decodes or throws WireError, and never reads too far. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { concatBytes } from '../../../src/base/bytes.ts';
 import { type MessageCodec, WireError } from '../../../src/pb/index.ts';
 import { arbitraryMessage, CODECS } from '../../support/core/pb/arbitrary-message.ts';
@@ -21,9 +21,9 @@ function outcome(codec: MessageCodec<object>, bytes: Uint8Array): Uint8Array | u
 const anyCodec = fc.constantFrom(...CODECS);
 
 describe(`malformed input (SEED=${SEED})`, () => {
-  it('random bytes -> a message or WireError (PB-I2)', () => {
+  it('random bytes -> a message or WireError (PB-I2)', async () => {
     let refused = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(anyCodec, fc.uint8Array({ maxLength: 60 }), (codec, bytes) => {
         if (outcome(codec, bytes) === undefined) refused++;
       }),
@@ -32,11 +32,11 @@ describe(`malformed input (SEED=${SEED})`, () => {
     assert.ok(refused > 0);
   });
 
-  it('a valid message with one byte changed -> a message or WireError (PB-I2)', () => {
+  it('a valid message with one byte changed -> a message or WireError (PB-I2)', async () => {
     const mutated = anyCodec.chain((codec) =>
       fc.tuple(fc.constant(codec), arbitraryMessage(codec), fc.nat(), fc.integer({ max: 255 })),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(mutated, ([codec, { message }, at, byte]) => {
         const bytes = codec.encode(message);
         if (bytes.length > 0) bytes[at % bytes.length] = byte;
@@ -46,11 +46,11 @@ describe(`malformed input (SEED=${SEED})`, () => {
     );
   });
 
-  it('a truncated message inside a larger buffer -> bytes after its end are not read', () => {
+  it('a truncated message inside a larger buffer -> bytes after its end are not read', async () => {
     const cut = anyCodec.chain((codec) =>
       fc.tuple(fc.constant(codec), arbitraryMessage(codec), fc.nat()),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(cut, ([codec, { message }, at]) => {
         const bytes = codec.encode(message);
         const end = at % (bytes.length + 1);

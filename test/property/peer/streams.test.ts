@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { type Entry, Message, MessageType } from '../../../src/pb/index.ts';
 import { PeerError } from '../../../src/server/peer/peer-error.ts';
 import { AppendDecoder, AppendEncoder } from '../../../src/server/peer/wire/append-stream.ts';
@@ -93,8 +93,8 @@ describe(`peer streams (SEED=${SEED})`, () => {
   for (const { kind, message, encoder, decoder } of KINDS) {
     const item = fc.option<Message>(message, { freq: 5 });
 
-    it(`${kind}: any messages, split anywhere -> decoded unchanged (PEER-I1)`, () => {
-      fc.assert(
+    it(`${kind}: any messages, split anywhere -> decoded unchanged (PEER-I1)`, async () => {
+      await fc.assert(
         fc.property(
           fc.array(item, { maxLength: 12 }),
           fc.array(fc.nat(), { maxLength: 20 }),
@@ -110,7 +110,7 @@ describe(`peer streams (SEED=${SEED})`, () => {
       );
     });
 
-    it(`${kind}: arbitrary bytes -> the same messages or PeerError for any split (PEER-I1)`, () => {
+    it(`${kind}: arbitrary bytes -> the same messages or PeerError for any split (PEER-I1)`, async () => {
       const damaged = fc
         .tuple(fc.array(item, { maxLength: 5 }), fc.array(fc.tuple(fc.nat(), fc.nat(255))))
         .map(([items, flips]) => {
@@ -126,7 +126,7 @@ describe(`peer streams (SEED=${SEED})`, () => {
           return error.code;
         }
       };
-      fc.assert(
+      await fc.assert(
         fc.property(
           fc.oneof(damaged, fc.uint8Array({ maxLength: 60 })),
           fc.array(fc.nat(), { maxLength: 8 }),

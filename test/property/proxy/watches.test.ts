@@ -5,7 +5,7 @@
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { utf8Bytes } from '../../../src/base/utf8.ts';
 import { FEED_BYTES_MAX } from '../../../src/proxy/grpc/feed-buffer.ts';
 import { ProxyBench, type WatchClient } from '../../support/proxy/proxy-bench.ts';
@@ -163,7 +163,7 @@ class Run {
 describe('proxy: watches', () => {
   it('PROXY-I1 every watcher gets exactly its events, in order, each once', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.array(step, { maxLength: 60, size: 'max' }), async (steps) => {
+      fc.property(fc.array(step, { maxLength: 60, size: 'max' }), async (steps) => {
         await new Run(await ProxyBench.start()).play(steps);
       }),
       { seed: SEED, numRuns: 60 },

@@ -1,5 +1,5 @@
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   type ClusterOptions,
   type Event,
@@ -69,17 +69,21 @@ const modes = fc.oneof(
 
 type Mode = Pick<ClusterOptions, 'checkQuorum' | 'preVote'>;
 
-function check(
+async function check(
   sizes: Pick<ClusterOptions, 'voters' | 'learners' | 'nonMembers'>,
   events: fc.Arbitrary<Event[]>,
   finish: (cluster: FaultyCluster, mode: Mode) => void,
-): void {
+): Promise<void> {
   const property = fc.property(fc.nat(), modes, events, (seed, mode, list) => {
     const cluster = new FaultyCluster({ ...sizes, ...mode, seed });
     cluster.run(list);
     finish(cluster, mode);
   });
-  fc.assert(property, { seed: SEED, numRuns: RUNS, endOnFailure: process.env['SHRINK'] === '0' });
+  await fc.assert(property, {
+    seed: SEED,
+    numRuns: RUNS,
+    endOnFailure: process.env['SHRINK'] === '0',
+  });
 }
 
 /** Without both CheckQuorum and PreVote, removed members can disrupt the cluster forever (§6). */
@@ -91,22 +95,26 @@ function healIfNoDisruption(cluster: FaultyCluster, { checkQuorum, preVote }: Mo
 describe(`cluster under faults (SEED=${SEED} replays)`, () => {
   for (const [profile, weights] of Object.entries({ steady: STEADY, storm: STORM })) {
     for (const voters of [1, 2, 3, 4, 5]) {
-      it(`${voters} voters, ${profile} -> safe, RAFT-I9 durable, live once faults end`, () => {
-        check({ voters }, eventsOf(weights), (cluster) => cluster.heal());
+      it(`${voters} voters, ${profile} -> safe, RAFT-I9 durable, live once faults end`, async () => {
+        await check({ voters }, eventsOf(weights), (cluster) => cluster.heal());
       });
     }
 
-    it(`3 voters, a learner, ${profile} -> safe, durable without it, live`, () => {
-      check({ voters: 3, learners: 1 }, eventsOf(weights), (cluster) => cluster.heal());
+    it(`3 voters, a learner, ${profile} -> safe, durable without it, live`, async () => {
+      await check({ voters: 3, learners: 1 }, eventsOf(weights), (cluster) => cluster.heal());
     });
 
-    it(`membership changes, ${profile} -> safe, live`, () => {
-      check({ voters: 3, nonMembers: 2 }, eventsOf({ ...weights, change: 3 }), healIfNoDisruption);
+    it(`membership changes, ${profile} -> safe, live`, async () => {
+      await check(
+        { voters: 3, nonMembers: 2 },
+        eventsOf({ ...weights, change: 3 }),
+        healIfNoDisruption,
+      );
     });
 
-    it(`joint membership changes, ${profile} -> safe, live`, () => {
+    it(`joint membership changes, ${profile} -> safe, live`, async () => {
       const events = eventsOf({ ...weights, change: 2, joint: 3 });
-      check({ voters: 3, nonMembers: 2 }, events, healIfNoDisruption);
+      await check({ voters: 3, nonMembers: 2 }, events, healIfNoDisruption);
     });
   }
 });

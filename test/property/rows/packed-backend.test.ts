@@ -7,7 +7,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { writeU64Be } from '../../../src/base/bytes.ts';
 import {
   type Backend,
@@ -202,7 +202,7 @@ async function rowsOf(backend: Backend, options: ScanOptions): Promise<BackendRo
 test('ROWS-I1: any sequence of operations matches the in-memory backend', async () => {
   const commands = fc.array(command, { minLength: 1, maxLength: 25 });
   await fc.assert(
-    fc.asyncProperty(commands, async (steps) => {
+    fc.property(commands, async (steps) => {
       const folder = await mkdtemp(join(tmpdir(), 'etcd-ts-packed-'));
       const disk = new Disk();
       const packed = await PackedBackend.open(folder, 'create', disk.options);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { fromLatin1 } from '../../../src/base/bytes.ts';
 import { BboltFile } from '../../../src/bbolt/index.ts';
 import type { DatabaseSource } from '../../../src/member/state-transfer/backend-source.ts';
@@ -72,25 +72,20 @@ function edited(buckets: Content, changes: Edits): Content {
 
 test('OFFLINE-I1: random rows, edits and slices -> a valid file with the edited rows', async () => {
   await fc.assert(
-    fc.asyncProperty(
-      content,
-      edits,
-      fc.integer({ min: 1, max: 9 }),
-      async (buckets, changes, slice) => {
-        const bucketEdits = new Map<string, BucketEdit>();
-        for (const [name, { all, without, put }] of Object.entries(changes)) {
-          bucketEdits.set(name, {
-            without: all ? 'all' : without.map(fromLatin1),
-            put: Object.entries(put).map(rowOf),
-          });
-        }
-        const files = new MemoryFileSystem();
-        await writeDatabase(sourceOf(buckets, slice), bucketEdits, files.open('/db', 'create'));
-        const file = BboltFile.open(files.open('/db', 'read'));
-        checked(file);
-        assert.deepEqual(plain(contentOf(file)), plain(edited(buckets, changes)));
-      },
-    ),
+    fc.property(content, edits, fc.integer({ min: 1, max: 9 }), async (buckets, changes, slice) => {
+      const bucketEdits = new Map<string, BucketEdit>();
+      for (const [name, { all, without, put }] of Object.entries(changes)) {
+        bucketEdits.set(name, {
+          without: all ? 'all' : without.map(fromLatin1),
+          put: Object.entries(put).map(rowOf),
+        });
+      }
+      const files = new MemoryFileSystem();
+      await writeDatabase(sourceOf(buckets, slice), bucketEdits, files.open('/db', 'create'));
+      const file = BboltFile.open(files.open('/db', 'read'));
+      checked(file);
+      assert.deepEqual(plain(contentOf(file)), plain(edited(buckets, changes)));
+    }),
     PARAMETERS,
   );
 });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { validSnapshots } from '../../../src/wal/valid-snapshots.ts';
 import { SeededRandom } from '../../sim/seeded-random.ts';
 import { type Item, itemsOf, RaftHistory, replay } from '../../support/raft-history.ts';
@@ -15,8 +15,8 @@ import {
 
 const PARAMETERS = { seed: Number(process.env['SEED'] ?? 20261120), numRuns: 100 };
 
-test('wal: WAL-I1 random history with segment cuts, purges and restarts -> matches the reference model', () => {
-  fc.assert(
+test('wal: WAL-I1 random history with segment cuts, purges and restarts -> matches the reference model', async () => {
+  await fc.assert(
     fc.property(fc.nat(), fc.integer({ min: 1, max: 120 }), (seed, steps) => {
       const random = new SeededRandom(seed);
       const history = new RaftHistory(random);

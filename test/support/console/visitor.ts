@@ -153,7 +153,10 @@ export class Visitor {
 
   async choose(name: string, label: string): Promise<void> {
     const list = this.role('combobox', name);
-    if (this.#hands === 'mouse') return void (await list.selectOption({ label }));
+    if (this.#hands === 'mouse') {
+      await list.selectOption({ label });
+      return;
+    }
     await this.#reach(list);
     await this.page.keyboard.type(label);
   }

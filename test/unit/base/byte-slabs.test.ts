@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { ByteSlabs, bigEndianWord, NO_REF, type SlabRef } from '../../../src/base/byte-slabs.ts';
 import { concatBytes, EMPTY_BYTES, fromLatin1, latin1 } from '../../../src/base/bytes.ts';
 import { isLasting } from '../../../src/base/owned-bytes.ts';
@@ -81,8 +81,8 @@ const step = fc.oneof(
 );
 
 describe('byte slabs', () => {
-  it('any stores, replaces, frees and cleanings -> every entry keeps its bytes and owner', () => {
-    fc.assert(
+  it('any stores, replaces, frees and cleanings -> every entry keeps its bytes and owner', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 150 }), (steps) => {
         const checked = new Checked();
         for (const run of steps) {
@@ -154,12 +154,12 @@ describe('byte slabs', () => {
     assert.equal(latin1(checked.slabs.view(ref)), 'abcdefgh');
   });
 
-  it('compare, comparePrefix, commonPrefix and word agree with Buffer', () => {
+  it('compare, comparePrefix, commonPrefix and word agree with Buffer', async () => {
     const { slabs } = new Checked();
     const short = fc
       .array(fc.constantFrom(0, 1, 255), { maxLength: 9 })
       .map((list) => Uint8Array.from(list));
-    fc.assert(
+    await fc.assert(
       fc.property(short, short, fc.nat(9), fc.constantFrom(0, 251, 300), (x, y, more, common) => {
         const start = Uint8Array.from({ length: common }, (_, at) => at);
         const [a, b, length] = [concatBytes([start, x]), concatBytes([start, y]), common + more];

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   compareBytes,
   concatBytes,
@@ -27,8 +27,8 @@ import {
 const bytesOf = fc.uint8Array({ maxLength: 12 });
 
 describe('bytes', () => {
-  it('compareBytes and equalBytes agree with Buffer.compare', () => {
-    fc.assert(
+  it('compareBytes and equalBytes agree with Buffer.compare', async () => {
+    await fc.assert(
       fc.property(bytesOf, bytesOf, (a, b) => {
         assert.equal(Math.sign(compareBytes(a, b)), Buffer.compare(a, b));
         assert.equal(equalBytes(a, b), Buffer.compare(a, b) === 0);
@@ -51,8 +51,8 @@ describe('bytes', () => {
     }
   });
 
-  it('keySuccessor: no key lies between a key and its successor', () => {
-    fc.assert(
+  it('keySuccessor: no key lies between a key and its successor', async () => {
+    await fc.assert(
       fc.property(bytesOf, bytesOf, (key, other) => {
         const next = keySuccessor(key);
         assert.ok(compareBytes(key, next) < 0);
@@ -123,8 +123,8 @@ describe('bytes', () => {
 });
 
 describe('utf8', () => {
-  it('utf8Bytes agrees with TextEncoder, including on lone surrogates', () => {
-    fc.assert(
+  it('utf8Bytes agrees with TextEncoder, including on lone surrogates', async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: 'binary' }), (text) => {
         assert.deepEqual(utf8Bytes(text), new Uint8Array(new TextEncoder().encode(text)));
       }),
@@ -144,7 +144,7 @@ describe('utf8', () => {
     assert.deepEqual(losslessBytes(losslessText(bytes)), bytes);
   });
 
-  it('utf8Text agrees with TextDecoder in fatal mode', () => {
+  it('utf8Text agrees with TextDecoder in fatal mode', async () => {
     const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
     const likelyUtf8 = fc.array(
       fc.constantFrom(
@@ -167,7 +167,7 @@ describe('utf8', () => {
       ),
       { maxLength: 6 },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.oneof(likelyUtf8, fc.array(fc.integer({ min: 0, max: 255 }), { maxLength: 8 })),
         (list) => {

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { highHalf, int64Of, lowHalf, uint64Of } from '../../../src/base/halves.ts';
 
 describe('halves of 64 bits', () => {
-  it('splitting agrees with bigint shifts, and joining restores the value', () => {
+  it('splitting agrees with bigint shifts, and joining restores the value', async () => {
     const check = (value: bigint): void => {
       const [low, high] = [lowHalf(value), highHalf(value)];
       assert.equal(BigInt(low), BigInt.asUintN(32, value));
@@ -13,6 +13,9 @@ describe('halves of 64 bits', () => {
       assert.equal(int64Of(low, high), BigInt.asIntN(64, value));
     };
     // Enough runs for V8 to optimize the functions.
-    fc.assert(fc.property(fc.bigInt(-(2n ** 65n), 2n ** 65n), check), { seed: 1, numRuns: 50_000 });
+    await fc.assert(fc.property(fc.bigInt(-(2n ** 65n), 2n ** 65n), check), {
+      seed: 1,
+      numRuns: 50_000,
+    });
   });
 });

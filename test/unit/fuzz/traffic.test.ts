@@ -1,6 +1,6 @@
 /** Drawn and recorded traffic is right: Node's own HTTP/2 server has nothing against it. */
 import assert from 'node:assert/strict';
-import { constants, createServer } from 'node:http2';
+import { constants, createServer, type ServerHttp2Stream } from 'node:http2';
 import { Duplex } from 'node:stream';
 import { describe, it } from 'node:test';
 import { concatBytes } from '../../../src/base/bytes.ts';
@@ -39,7 +39,7 @@ async function served(steps: readonly Step[]): Promise<{ requests: number[]; fra
   const requests: number[] = [];
   const errors: Error[] = [];
   const server = createServer()
-    .on('stream', (stream) => {
+    .on('stream', (stream: ServerHttp2Stream) => {
       requests.push(stream.id ?? 0);
       stream.on('error', () => undefined).resume();
       if (!stream.destroyed) stream.respond({ ':status': 200 }, { endStream: true });

@@ -64,7 +64,9 @@ function relayTo(method: ServiceMethod, shared = new SharedMessages(200_000)) {
 }
 
 function echo(call: BidiCall): void {
-  call.onMessage((message) => void (call.send(message) || call.pause()));
+  call.onMessage((message) => {
+    if (!call.send(message)) call.pause();
+  });
   call.onDrain(() => call.resume());
   call.onHalfClose(() => call.end());
 }

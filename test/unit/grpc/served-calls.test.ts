@@ -116,7 +116,9 @@ describe('GRPC-I1: a call completes once', () => {
   });
 
   it('the deadline expires before the request is complete -> DeadlineExceeded, not counted', () => {
-    const server = new FakeServer(new Map([['/t.T/M', { kind: 'unary', handler: assert.fail }]]));
+    const server = new FakeServer(
+      new Map([['/t.T/M', { kind: 'unary', handler: () => assert.fail() }]]),
+    );
     const { stream, user } = server.begin({ fields: [['grpc-timeout', '1S']] });
     user.onData(BODY.subarray(0, 6));
     server.time.pass(1008);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Stream, type StreamHost } from '../../../src/http2/stream.ts';
 import { StreamMap } from '../../../src/http2/stream-map.ts';
 
@@ -19,9 +19,9 @@ function stream(id: number): Stream {
 }
 
 describe('stream map', () => {
-  it('random adds and removes -> the same contents as a Map', () => {
+  it('random adds and removes -> the same contents as a Map', async () => {
     const action = fc.record({ id: fc.nat(300).map((n) => 2 * n + 1), adds: fc.boolean() });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(action, { maxLength: 500 }), (actions) => {
         const map = new StreamMap();
         const model = new Map<number, Stream>();

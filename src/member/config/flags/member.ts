@@ -134,7 +134,7 @@ export const MEMBER_FLAGS = {
   'socket-reuse-port': flag(
     bool,
     false,
-    'Set SO_REUSEPORT on listeners, so that other processes can bind the same ports. Requires Node.js 22.12 or later.',
+    'Set SO_REUSEPORT on listeners, so that other processes can bind the same ports.',
     {
       yaml: 'socket-options.reuse-port',
     },

@@ -136,7 +136,9 @@ export class EtcdComparison implements PeriodicTask {
     const { member, events } = this.#ports;
     this.counts.sinceMs = member.clock.wallMs();
     this.#compactRevision = member.store.compactRevision;
-    events.entryApplied.on(() => void this.counts.appliedEntries++);
+    events.entryApplied.on(() => {
+      this.counts.appliedEntries++;
+    });
     events.requestApplied.on((logged) => {
       if (logged.kind === 'compaction') this.#compacted(logged.request.revision);
     });

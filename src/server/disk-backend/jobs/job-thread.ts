@@ -59,10 +59,8 @@ export class JobThread implements StoreReader {
   constructor(store: SharedStore | undefined, script: ThreadScript = SCRIPT) {
     this.#store = store;
     this.directory = store?.addReader(this) ?? '';
-    let onExit!: (cause: Error) => void;
-    this.#exited = new Promise<Error>((resolve) => (onExit = resolve)).then((cause) =>
-      this.#end(cause),
-    );
+    const { promise: exited, resolve: onExit } = Promise.withResolvers<Error>();
+    this.#exited = exited.then((cause) => this.#end(cause));
     this.#started = startThread<JobResponse>(
       script,
       { name: 'job', ...(store === undefined ? IMPORT_HEAP : READER_HEAP) },

@@ -9,7 +9,7 @@
 import type { Socket } from 'node:net';
 import { type Server, TLSSocket } from 'node:tls';
 
-/** The undocumented parts of a TLSSocket that are used here. Node 20 to 26 have them. */
+/** The undocumented parts of a TLSSocket that are used here. */
 interface Internals extends TLSSocket {
   _init: (this: Internals, ...parameters: unknown[]) => void;
   readonly _handle: { onerror: (error: Error) => void };

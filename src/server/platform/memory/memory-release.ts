@@ -35,7 +35,7 @@ const M_MMAP_THRESHOLD = -3;
 
 /**
  * Makes V8 release about 15 MiB of startup garbage once the process is idle, some seconds later.
- * Disposing of a context triggers that reliably (Node 20); otherwise only half of all starts do it.
+ * Disposing of a context triggers that reliably; otherwise only half of all starts do it.
  */
 export function releaseStartMemory(): void {
   vm.runInNewContext('');

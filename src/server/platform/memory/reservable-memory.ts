@@ -9,7 +9,7 @@ import { parseBytes, parseLimit, textOf } from '../process-facts.ts';
 const MIB = 1024 * 1024;
 /** Covers a thread's code range, stack and heap, and the buffers of its work: about 95 MiB. */
 const WRITABLE_BYTES = 192 * MIB;
-/** Also its `malloc` arena and V8's tables: up to 425 MiB on Node.js 26, and 140 before. */
+/** Also its `malloc` arena and V8's tables: up to 425 MiB. */
 const ADDRESS_SPACE_BYTES = 512 * MIB;
 /** `vm.overcommit_memory` with which the kernel counts every writable reservation. */
 const STRICT_OVERCOMMIT = '2';

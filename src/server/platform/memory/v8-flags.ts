@@ -6,8 +6,8 @@
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 
-/** The versions of Node.js whose V8 has the reducer's flag, and has been checked. */
-const REDUCER_NODE_MAJORS = { first: 22, last: 26 } as const;
+/** The last version of Node.js in whose V8 the reducer's flag has been checked. */
+const REDUCER_NODE_MAJOR_MAX = 26;
 /** No memory reducer collects in the first 8 s of its thread. The rest is a margin. */
 export const REDUCER_DEADLINE_S = 6;
 
@@ -16,10 +16,7 @@ export function setHeapGrowingPercent(percent: number): void {
   setFlagsFromString(`--heap-growing-percent=${percent}`);
 }
 
-/**
- * Safe at any time: V8 reads the factor once for each attempt to grow. With a factor of 1, Node.js 20
- * and 22 add no page, and later versions skip the attempt.
- */
+/** Safe at any time: V8 reads the factor once for each attempt to grow, and skips the attempt at 1. */
 export function allowYoungGrowth(isAllowed: boolean): void {
   setFlagsFromString(`--semi-space-growth-factor=${isAllowed ? 2 : 1}`);
 }
@@ -49,8 +46,7 @@ export function exposeGc(): Gc {
  * With none begun, a limit of 0 ends each of the reducer's cycles at its first timer.
  */
 export function tryDisableMemoryReducer(): boolean {
-  const major = Number.parseInt(process.versions.node, 10);
-  if (major < REDUCER_NODE_MAJORS.first || major > REDUCER_NODE_MAJORS.last) return false;
+  if (Number.parseInt(process.versions.node, 10) > REDUCER_NODE_MAJOR_MAX) return false;
   if (process.uptime() >= REDUCER_DEADLINE_S) return false;
   setFlagsFromString('--memory-reducer-gc-count=0');
   return true;

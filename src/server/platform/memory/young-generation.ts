@@ -1,5 +1,5 @@
 /**
- * Limits V8's young generation, which on Node 24 grows to more than 100 MB under load. Dead buffers
+ * Limits V8's young generation, which otherwise grows to more than 100 MB under load. Dead buffers
  * are freed only when it is collected, so its size also decides how many of them pile up.
  *
  * `--max-semi-space-size` is read when a heap is created, and for the main thread that is before
@@ -17,8 +17,7 @@ export function limitYoungGeneration(bytes: number, due: Promise<void> = Promise
   const check = (): void => {
     // V8 doubles the size, and shrinks it again in an idle process.
     const fits = 4 * semiSpaceBytes() <= bytes;
-    // Disable growth repeatedly: on Node 20 and 22, starting any thread enables it again.
-    if (!fits || !mayGrow) allowYoungGrowth(fits);
+    if (fits !== mayGrow) allowYoungGrowth(fits);
     mayGrow = fits;
   };
   void due.then(() => {

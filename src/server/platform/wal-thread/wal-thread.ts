@@ -1,4 +1,4 @@
-import type { TransferListItem } from 'node:worker_threads';
+import type { Transferable } from 'node:worker_threads';
 import { assert } from '../../../base/assert.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
 import { WalMeters } from '../../../member/meters/disk-meters.ts';
@@ -131,7 +131,7 @@ export class WalThread implements LogWriter {
     this.#post({ kind: 'append', batch: { ...batch, bytes } }, transferList(bytes, entries));
   }
 
-  #post(message: WalOpening | LogCommand, transfer?: TransferListItem[]): void {
+  #post(message: WalOpening | LogCommand, transfer?: Transferable[]): void {
     this.#worker.thread.postMessage(message, transfer);
     this.#worker.queue.pushPosted();
   }

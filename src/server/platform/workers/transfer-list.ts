@@ -3,7 +3,7 @@
  * checks for a detached buffer on every typed array access. That costs 6% of a small put, which is
  * more than the copy.
  */
-import { MessageChannel, type MessagePort, type TransferListItem } from 'node:worker_threads';
+import type { Transferable } from 'node:worker_threads';
 
 /** The first transfer pays off only from these sizes: per message, and per request in it. */
 const FIRST_TRANSFER_BYTES = 131_072;
@@ -14,29 +14,21 @@ const TRANSFER_BYTES_MIN = 4096;
 let hasTransferred = false;
 
 /** The second argument of `postMessage`, for `bytes` that own their buffer. */
-export function transferList({ length, buffer }: Uint8Array, requests = 1): TransferListItem[] {
+export function transferList({ length, buffer }: Uint8Array, requests = 1): Transferable[] {
   hasTransferred ||= length >= Math.max(FIRST_TRANSFER_BYTES, requests * REQUEST_BYTES);
   return hasTransferred && length >= TRANSFER_BYTES_MIN ? [buffer as ArrayBuffer] : [];
 }
 
 /** The second argument of `postMessage`, for buffers that must change their owner, whatever it costs. */
-export function transferAll(buffers: readonly ArrayBuffer[]): TransferListItem[] {
+export function transferAll(buffers: readonly ArrayBuffer[]): Transferable[] {
   hasTransferred = true;
   return buffers.filter(({ byteLength }) => byteLength >= TRANSFER_BYTES_MIN);
 }
-
-let closedPort: MessagePort | undefined;
 
 /**
  * Frees the buffer of `bytes` now; all its views become empty. For a thread that receives many bytes
  * but allocates few objects, and so seldom collects garbage.
  */
 export function freeBuffer({ length, buffer }: Uint8Array): void {
-  if (length < TRANSFER_BYTES_MIN) return;
-  if (closedPort === undefined) {
-    closedPort = new MessageChannel().port1;
-    closedPort.close();
-  }
-  // A message to a closed port is dropped with all that it transfers. Node 20 has no other way.
-  closedPort.postMessage(null, [buffer as ArrayBuffer]);
+  if (length >= TRANSFER_BYTES_MIN) (buffer as ArrayBuffer).transfer(0);
 }

@@ -73,7 +73,7 @@ export class ScriptedMember {
       this.sessions.add(session);
       session.on('ping', () => this.pings++).on('close', () => this.sessions.delete(session));
     });
-    server.on('stream', (stream, headers) => {
+    server.on('stream', (stream: ServerHttp2Stream, headers) => {
       stream.on('error', ignore).resume();
       if (headers[':path'] !== PATH) return this.onProbe(stream, headers);
       this.calls.push(headers);

@@ -53,7 +53,7 @@ export async function tapHeaderBlocks(
       if (blocks.length === answers.length) resolve();
       else ask(blocks.length);
     });
-    socket.on('data', (chunk) => reader.push(chunk));
+    socket.on('data', (chunk: Buffer) => reader.push(chunk));
     socket.on('error', reject);
     ask(0);
   });

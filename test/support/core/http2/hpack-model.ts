@@ -1,5 +1,5 @@
 /** A header table as dumb as can be, an encoder that takes every form there is, and its inputs. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { encodeHuffman, huffmanBits, STATIC_TABLE } from '../../../../src/http2/hpack/index.ts';
 
 export type Pair = readonly [string, string];

@@ -1,5 +1,5 @@
 /** Random messages of any type, made from the codecs' own field tables. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import protobuf from 'protobufjs';
 import { EMPTY_BYTES } from '../../../../src/base/bytes.ts';
 import * as ofConsole from '../../../../src/pb/generated/console.ts';

@@ -53,7 +53,7 @@ class Harness {
     this.#server.on('session', (session) => {
       this.session = session;
     });
-    this.#server.on('stream', (stream) => {
+    this.#server.on('stream', (stream: ServerHttp2Stream) => {
       const parts: Buffer[] = [];
       stream.on('error', () => undefined);
       stream.on('data', (part: Buffer) => parts.push(part));
@@ -183,7 +183,7 @@ describe('ClientConnection', () => {
       const { port } = server.address() as AddressInfo;
       const ignore = (): void => undefined;
       const options = { host: '127.0.0.1', port, onOutput: ignore, onInputTaken: ignore };
-      void new ClientConnection({ ...options, ca: authority.certificate, onFailure: resolve });
+      return new ClientConnection({ ...options, ca: authority.certificate, onFailure: resolve });
     });
     server.close();
     assert.ok(error instanceof BenchError && error.code === 'BENCH_PROTOCOL');
@@ -223,7 +223,7 @@ describe('ClientConnection', () => {
     const failure = new Promise((resolve) => {
       const ignore = (): void => undefined;
       const options = { host: '127.0.0.1', port: 1, onOutput: ignore, onInputTaken: ignore };
-      void new ClientConnection({ ...options, onFailure: resolve });
+      return new ClientConnection({ ...options, onFailure: resolve });
     });
     const error = await failure;
     assert.ok(error instanceof BenchError && error.code === 'BENCH_CONNECTION');

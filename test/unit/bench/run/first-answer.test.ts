@@ -12,7 +12,14 @@ describe('firstAnswer', () => {
       if (++tries < 4) throw new BenchError('BENCH_CONNECTION', 'refused');
       return 'here';
     };
-    const { answer, ms } = await firstAnswer({ spawn: () => void starts++ }, ask);
+    const { answer, ms } = await firstAnswer(
+      {
+        spawn: () => {
+          starts++;
+        },
+      },
+      ask,
+    );
     assert.deepEqual([answer, tries], ['here', 4]);
     assert.ok(ms > 0);
   });

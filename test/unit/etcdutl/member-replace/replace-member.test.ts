@@ -63,7 +63,9 @@ async function replace({
       return Promise.resolve(parsePeerView(lines.join('\n'), { ID }));
     },
   };
-  const pause = () => Promise.resolve(void pauses++);
+  const pause = async () => {
+    pauses++;
+  };
   await replaceMember({ call }, { member: 'm5', name, peerURLs: [] }, { probe, pause }).catch(
     (error: unknown) => log.push(messageOf(error)),
   );

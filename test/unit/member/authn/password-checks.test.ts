@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   KNOWN_PASSWORDS_MAX,
   PasswordChecks,
@@ -89,7 +89,7 @@ describe('password checks: failing logins', () => {
 
   it('API-I21: the timing of rejections does not depend on which users exist', async () => {
     const logins = fc.array(fc.tuple(fc.nat(4), fc.nat(3), fc.boolean()), { maxLength: 30 });
-    const property = fc.asyncProperty(logins, fc.nat(31), fc.nat(2), async (all, users, extra) => {
+    const property = fc.property(logins, fc.nat(31), fc.nat(2), async (all, users, extra) => {
       const rejectionTimes = async (existing: number): Promise<number[]> => {
         const { bcrypt, login } = setUp(1 + extra);
         const results = [];

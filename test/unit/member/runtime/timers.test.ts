@@ -14,7 +14,13 @@ async function ticksWhen(activeFromMs: number): Promise<number> {
     },
   };
   let ticks = 0;
-  advanceElectionTicks(10, { scheduler, peers, tick: () => void ticks++ });
+  advanceElectionTicks(10, {
+    scheduler,
+    peers,
+    tick: () => {
+      ticks++;
+    },
+  });
   scheduler.after(20_000, () => undefined);
   while (scheduler.monotonicMs() < startMs + 20_000) await scheduler.step();
   return ticks;

@@ -109,7 +109,9 @@ describe('stage a snapshot', () => {
     const machine = await Machine.make();
     const current = await machine.disks.openBackend(KV);
     let turns = 0;
-    const staged = await machine.stage(async () => void turns++);
+    const staged = await machine.stage(async () => {
+      turns++;
+    });
     assert.ok(turns > 20, 'the import yields to the event loop');
     assert.deepEqual(staged.place, PLACE);
     assert.equal(staged.meta.consistentIndex, PLACE.index);

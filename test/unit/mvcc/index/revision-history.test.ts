@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   type HistoryNode,
   NO_NODE,
@@ -53,9 +53,9 @@ describe('revision history', () => {
     assert.equal(mainOf(history, history.find(head, 99)), 10);
   });
 
-  it('IDX-I5 random pushes, partial cuts and node reuse by another list -> matches an array', () => {
+  it('IDX-I5 random pushes, partial cuts and node reuse by another list -> matches an array', async () => {
     const operation = fc.record({ push: fc.nat(40), cutBack: fc.nat(60), part: fc.nat(50) });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(operation, { maxLength: 30 }), (operations) => {
         const history = new RevisionHistory();
         let head = NO_NODE;
@@ -96,7 +96,7 @@ describe('revision history', () => {
     const history = new RevisionHistory();
     let bytes = 0;
     for (let round = 0; round < 5; round++) {
-      for (let head = filled(history, 10_000); head !== NO_NODE; ) head = history.drop(head);
+      for (let head = filled(history, 10_000); head !== NO_NODE;) head = history.drop(head);
       if (round === 0) bytes = history.bytesUsed;
     }
     assert.equal(history.used, 0);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { hasOverlappingWrites } from '../../../../src/mvcc/txn/txn-overlap.ts';
 import type { RequestOp } from '../../../../src/pb/index.ts';
 import { overlapsPairwise } from '../../../support/core/mvcc/overlap-model.ts';
@@ -59,7 +59,7 @@ describe('overlapping writes of a txn branch', () => {
     });
   }
 
-  it('random branches -> the same result as comparing every pair', () => {
+  it('random branches -> the same result as comparing every pair', async () => {
     const key = fc.constantFrom('a', 'b', 'c', 'd', 'e', 'f', 'g', 'h');
     const { branch } = fc.letrec<{ op: RequestOp; branch: RequestOp[] }>((tie) => ({
       op: fc.oneof(
@@ -71,7 +71,7 @@ describe('overlapping writes of a txn branch', () => {
       branch: fc.array(tie('op'), { maxLength: 4 }),
     }));
     let overlapping = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(branch, (ops) => {
         const expected = overlapsPairwise(ops);
         if (expected) overlapping++;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { fromLatin1, latin1 } from '../../../../src/base/bytes.ts';
 import { UsageReporter } from '../../../../src/mvcc/index.ts';
 import { noUsage, usedBytes } from '../../../../src/mvcc/usage/key-usage.ts';
@@ -89,7 +89,7 @@ describe('usage report', () => {
     assert.deepEqual(reportOf(keys).mostHistory, []);
   });
 
-  it('USAGE-I2 a row counts exactly the keys with its prefix, and its children add up to it', () => {
+  it('USAGE-I2 a row counts exactly the keys with its prefix, and its children add up to it', async () => {
     const key = fc.string({
       unit: fc.constantFrom('a', 'b', '/', ':', '\0', '\xc5', '\x80', '\xff'),
       minLength: 1,
@@ -111,6 +111,6 @@ describe('usage report', () => {
           );
       }
     });
-    fc.assert(property, { seed: 99 });
+    await fc.assert(property, { seed: 99 });
   });
 });

@@ -7,7 +7,7 @@ import { describe, it } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import { connect, createServer } from 'node:tls';
 import { FrameType } from '../../../../src/http2/frame.ts';
-import { LateFrameFilter, needsFilter } from '../../../../src/server/client/late-frame-filter.ts';
+import { LateFrameFilter } from '../../../../src/server/client/late-frame-filter.ts';
 import {
   ignore,
   PATH,
@@ -52,14 +52,6 @@ async function connected() {
 }
 
 describe('CLIENT-I5: frames of streams that have been reset', () => {
-  it('need no filter only with a bundled nghttp2 before 1.67', () => {
-    assert.deepEqual(
-      ['1.66.0', '1.67.0', '2.0.0', undefined].map((one) => needsFilter(one, false)),
-      [false, true, true, true],
-    );
-    assert.equal(needsFilter('1.64.0', true), true);
-  });
-
   it('are dropped wherever a read ends, and their window is returned', async () => {
     const frames = [
       [header(1), true],

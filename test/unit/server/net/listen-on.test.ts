@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type { AddressInfo } from 'node:net';
 import { describe, it } from 'node:test';
 import { parseMemberUrl } from '../../../../src/member/config/member-url.ts';
-import { canReusePorts, listenError, listenOn } from '../../../../src/server/net/listen-on.ts';
+import { listenError, listenOn } from '../../../../src/server/net/listen-on.ts';
 import { RecordingLogger } from '../../../support/fakes/recording-logger.ts';
 
 describe('listenError', () => {
@@ -30,7 +30,7 @@ describe('listenOn', () => {
     onConnection: () => undefined,
   } as const;
 
-  it('a second listener on a port fails, unless both can use SO_REUSEPORT', async () => {
+  it('a second listener on a port fails, unless both use SO_REUSEPORT', async () => {
     for (const reusesPort of [false, true]) {
       const first = await listenOn(parseMemberUrl('http://127.0.0.1:0'), {
         ...acceptor,
@@ -41,7 +41,7 @@ describe('listenOn', () => {
         ...acceptor,
         reusesPort,
       });
-      if (reusesPort && canReusePorts) (await again).close();
+      if (reusesPort) (await again).close();
       else await assert.rejects(again, { code: 'LISTEN_ADDRESS_IN_USE' });
       first.close();
     }

@@ -29,7 +29,10 @@ describe('SocketEnd', () => {
   it('a side that is not read -> backpressure at its high-water mark', async () => {
     const { client, server } = createPair();
     let completed = 0;
-    for (let at = 0; at < 100; at++) client.write(Buffer.alloc(1000), () => void completed++);
+    for (let at = 0; at < 100; at++)
+      client.write(Buffer.alloc(1000), () => {
+        completed++;
+      });
     await turns(10);
     assert.equal(completed, Math.ceil(server.readableHighWaterMark / 1000) - 1);
     server.resume();

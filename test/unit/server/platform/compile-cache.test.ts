@@ -1,15 +1,18 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
+import nodeModule from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { after, describe, it } from 'node:test';
+import { after, describe, it, mock } from 'node:test';
 import { withCompileCache } from '../../../../src/server/platform/compile-cache.ts';
 
 function callsWith(directory: string): string[] {
   const calls: string[] = [];
-  withCompileCache(directory, () => calls.push('load'), {
-    enableCompileCache: (given) => calls.push(given),
-  });
+  const enable = mock.method(nodeModule, 'enableCompileCache', (given: string) =>
+    calls.push(given),
+  );
+  withCompileCache(directory, () => calls.push('load'));
+  enable.mock.restore();
   return calls;
 }
 

@@ -1,23 +1,20 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
-import { tooOldText } from '../../../../src/server/platform/node-version.ts';
+import { ROOT, run } from '../../../support/processes.ts';
 
 describe('node-version', () => {
-  for (const [major, hasCrc32, isSupported] of [
-    [18, false, false],
-    [18, true, false],
-    [20, false, false],
-    [20, true, true],
-    [21, false, false],
-    [24, true, true],
-  ] as const) {
-    it(`Node ${major} ${hasCrc32 ? 'with' : 'without'} crc32 -> ${isSupported}`, () => {
-      const text = tooOldText('etcd-ts', { major, hasCrc32 });
-      assert.equal(text === undefined, isSupported);
-      if (text !== undefined)
-        assert.match(text, /^etcd-ts needs Node\.js 20\.19, or 22\.12 and later, but .*\n$/);
-    });
+  for (const launcher of ['dist/bin', 'tools/commands']) {
+    for (const command of ['etcd-ts', 'etcdutl-ts']) {
+      it(`${launcher}/${command} on Node.js 25 -> exit code 1, and the version that it needs`, async () => {
+        const script = `
+          Object.defineProperty(process.versions, 'node', { value: '25.9.0' });
+          require(${JSON.stringify(`${ROOT}/${launcher}/${command}.js`)});`;
+        const { code, stderr } = await run(process.execPath, ['-e', script]);
+        assert.equal(code, 1);
+        assert.match(stderr, new RegExp(`^${command} needs Node.js 26 or later, but .*\n$`));
+      });
+    }
   }
 
   it('the files loaded before the version check use only syntax that old Node can parse', () => {

@@ -227,7 +227,7 @@ function Plot({
   onCursor: (at: number | undefined) => void;
 }) {
   const host = useRef<HTMLDivElement>(null);
-  const plot = useRef<ReturnType<typeof mountPlot>>();
+  const plot = useRef<ReturnType<typeof mountPlot> | undefined>(undefined);
   const { result, error } = useLoad(() => import('../parts/plot.ts'), []);
   const mountedFor = [
     result?.data,

@@ -15,7 +15,7 @@ const library = signal<typeof CodeMirror | undefined>(undefined);
  */
 export function Editor({ replacements, hasFocus, ...options }: EditorProps) {
   const [host, area] = [useRef<HTMLDivElement>(null), useRef<HTMLTextAreaElement>(null)];
-  const editor = useRef<CodeMirror.MountedEditor>();
+  const editor = useRef<CodeMirror.MountedEditor | undefined>(undefined);
   const loaded = library.value;
   const isFocused = area.current === null ? hasFocus : area.current === document.activeElement;
   const cursor = isFocused ? (area.current?.selectionStart ?? 0) : undefined;

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { parse, stringify } from 'yaml';
 import { hasConflictMarkers } from '../../../../../src/features/console/front-end/bytes/changes.ts';
 import { keyFileOf } from '../../../../../src/features/console/front-end/bytes/key-export.ts';
@@ -36,8 +36,8 @@ const source = (path: string): string =>
 const bytes = fc.uint8Array().map((all) => String.fromCharCode(...all));
 
 describe('console: bytes', () => {
-  it('any key round-trips through one line of visible characters', () => {
-    fc.assert(
+  it('any key round-trips through one line of visible characters', async () => {
+    await fc.assert(
       fc.property(
         fc.oneof(bytes, fc.string({ unit: 'binary' }).map(bytesOf)),
         (key) => typed(shown(key)) === key && !/\p{C}/u.test(shown(key)),
@@ -55,9 +55,9 @@ describe('console: bytes', () => {
     assert.equal(shellWord('\0tmp/'), undefined);
   });
 
-  it('a prefix range -> exactly the readable keys with that prefix', () => {
+  it('a prefix range -> exactly the readable keys with that prefix', async () => {
     const word = fc.string({ unit: fc.constantFrom('\0', 'a', 'b', '\xff'), maxLength: 3 });
-    fc.assert(
+    await fc.assert(
       fc.property(
         word,
         word.filter((key) => key !== ''),
@@ -74,8 +74,8 @@ describe('console: bytes', () => {
     );
   });
 
-  it('JSON is indented, and long numbers keep their digits', () => {
-    fc.assert(
+  it('JSON is indented, and long numbers keep their digits', async () => {
+    await fc.assert(
       fc.property(
         fc.jsonValue(),
         (value) => indented(JSON.stringify(value)) === JSON.stringify(value, undefined, 2),
@@ -84,9 +84,9 @@ describe('console: bytes', () => {
     assert.equal(indented('[18446744073709551615,1.0]'), '[\n  18446744073709551615,\n  1.0\n]');
   });
 
-  it('a merge keeps both edits, and marks lines that both have changed', () => {
+  it('a merge keeps both edits, and marks lines that both have changed', async () => {
     const text = fc.array(fc.constantFrom('a', 'b', 'c', '')).map((lines) => lines.join('\n'));
-    fc.assert(
+    await fc.assert(
       fc.property(
         text,
         text,
@@ -203,8 +203,8 @@ describe('console: bytes', () => {
       assert.throws(() => readKeyFile(Buffer.from(text)), { fault });
   });
 
-  it('generated YAML parses back to the original value', () => {
-    fc.assert(
+  it('generated YAML parses back to the original value', async () => {
+    await fc.assert(
       fc.property(
         fc.jsonValue(),
         (value) => JSON.stringify(parse(yamlOf(value))) === JSON.stringify(value),

@@ -166,7 +166,9 @@ describe('CacheSizer', () => {
       member: { store: { cache } },
       host: {
         measure: () => ({ processBytes: state.otherBytes + cache.bytesUsed, machine, pools: [] }),
-        release: async () => void state.releases++,
+        release: async () => {
+          state.releases++;
+        },
       },
       periodic: { isStopped: false, atFixedRate: (task) => void runs.push(() => task.run()) },
       scheduler: { defer: (task) => void deferred.push(task) },

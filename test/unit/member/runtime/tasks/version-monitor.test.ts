@@ -54,7 +54,9 @@ function setUp(count: number, fetchPeerVersions: FetchPeerVersions) {
     periodic,
     logger: silent,
     fetchPeerVersions,
-    onSettled: () => void fixture.settled++,
+    onSettled: () => {
+      fixture.settled++;
+    },
   });
   const pass = async (ms: number): Promise<void> => {
     const endMs = scheduler.monotonicMs() + ms;

@@ -34,7 +34,9 @@ function setUp() {
       ids: new RequestIds(1n, 0),
       clock,
       events,
-      wake: () => void wakes++,
+      wake: () => {
+        wakes++;
+      },
       isCutOff: () => false,
       saveCommit: () => assert.fail('a membership change syncs its own commit'),
       supportsFailover: () => true,

@@ -6,7 +6,7 @@ const failure = (code: string, message: string): string =>
   handshakeFailure(Object.assign(new TypeError(message), { code }));
 
 describe('handshakeFailure', () => {
-  // The messages are those of Node 20 with OpenSSL 3.
+  // The messages are those of Node with OpenSSL 3.
   const cases: [string, string, string][] = [
     [
       'ERR_SSL_SSLV3_ALERT_BAD_CERTIFICATE',

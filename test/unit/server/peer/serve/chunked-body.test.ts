@@ -27,7 +27,7 @@ async function served(
   const socket = connect((server.address() as AddressInfo).port, '127.0.0.1');
   socket.write(`GET / HTTP/${version}\r\nHost: a\r\nConnection: close\r\n\r\n`);
   const read: Buffer[] = [];
-  socket.on('data', (bytes) => read.push(bytes));
+  socket.on('data', (bytes: Buffer) => read.push(bytes));
   await once(socket, 'end');
   socket.destroy();
   server.close();

@@ -22,7 +22,7 @@ describe('V8 flags', () => {
       console.log(JSON.stringify([at(8), at(1)]));`;
     const { stdout, stderr } = await run(process.execPath, ['--input-type=module', '-e', script]);
     assert.equal(stderr, '');
-    const isChecked = MAJOR >= 22 && MAJOR <= 26;
+    const isChecked = MAJOR <= 26;
     assert.deepEqual(JSON.parse(stdout), [
       [false, false],
       [isChecked, isChecked],

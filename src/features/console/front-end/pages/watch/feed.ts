@@ -45,7 +45,10 @@ class Recent {
       const second = Math.floor(change.timeMs / 1000);
       this.#inSecond = second === this.#second ? this.#inSecond + 1 : 1;
       this.#second = second;
-      if (this.#inSecond > PER_SECOND) return void this.skipped++;
+      if (this.#inSecond > PER_SECOND) {
+        this.skipped++;
+        return;
+      }
     }
     // The watchers of different ranges catch up independently.
     const at = this.changes.findIndex(
