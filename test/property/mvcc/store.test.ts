@@ -383,7 +383,10 @@ class Run {
     await this.#harness.close();
   }
 
-  /** Compaction keeps all rows above the compact revision, and each key's row visible at it. */
+  /**
+   * Compaction keeps all rows above the compact revision, each key's value at it, and its tombstones:
+   * a watch from that revision replays a delete even if the same txn put the key again.
+   */
   async #checkDisk(): Promise<void> {
     const { backend, buffer } = this.#harness.now;
     await buffer.flush();
@@ -393,8 +396,8 @@ class Run {
     const expected = changes
       .filter((change) => {
         if (change.main > compactRev) return true;
-        const isTombstone = change.kv === undefined;
-        return newest.get(change.key) === change && !(isTombstone && change.main < compactRev);
+        if (change.kv === undefined) return change.main === compactRev;
+        return newest.get(change.key) === change;
       })
       .map(({ main, sub, kv }) => revisionKey(main, sub, kv === undefined));
     const rows = await backend.scan({ bucket: Bucket.key }).next(10_000);
