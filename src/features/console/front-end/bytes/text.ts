@@ -11,13 +11,19 @@ const ASCII = /^[ -~\n\t]*$/;
 /** Invisible characters that belong to ordinary text: parts of an emoji, joiners, and variants of an ideograph. */
 const SHAPING = String.raw`(?=\p{Emoji}[\p{DI}\p{EMod}])\p{RGI_Emoji}|(?<=[\p{sc=Arabic}\p{M}])[\u200c\u200d](?=\p{L})|(?<=\p{sc=Han})\p{VS}`;
 
+/** In a key, a space that looks like U+0020 is escaped, so that different keys look different. */
+const ALLOWED = { key: ' \u3000', text: String.raw`\p{Zs}\n\t` };
+/** Built on first use: they would take a quarter of the page's first load, and ASCII needs none. */
+const unseenPatterns = new Map<string, RegExp>();
+
 /** Captures the other invisible characters, and the separators, except for those that are `allowed`. */
 function unseenPattern(allowed: string): RegExp {
-  return new RegExp(String.raw`${SHAPING}|([[\p{C}\p{Z}\p{DI}]--[${allowed}]])`, 'gv');
+  const pattern =
+    unseenPatterns.get(allowed) ??
+    new RegExp(String.raw`${SHAPING}|([[\p{C}\p{Z}\p{DI}]--[${allowed}]])`, 'gv');
+  unseenPatterns.set(allowed, pattern);
+  return pattern;
 }
-
-/** In a key, a space that looks like U+0020 is escaped, so that different keys look different. */
-const UNSEEN = { key: unseenPattern(' \u3000'), text: unseenPattern(String.raw`\p{Zs}\n\t`) };
 
 export function bytesOf(text: string): Bytes {
   return ASCII.test(text) ? text : latin1(utf8Bytes(text));
@@ -36,21 +42,21 @@ function escaped(bytes: Bytes): string {
   return bytes.replace(/./gs, (byte) => `\\x${hexOf(byte)}`);
 }
 
-function escapeUnseen(text: string, pattern: RegExp): string {
-  return text.replace(pattern, (whole, unseen?: string) =>
+function escapeUnseen(text: string, allowed: string): string {
+  return text.replace(unseenPattern(allowed), (whole, unseen?: string) =>
     unseen === undefined ? whole : escaped(latin1(losslessBytes(unseen))),
   );
 }
 
 /** Escapes invisible characters, except spaces, tabs and newlines. */
 export function visible(text: string): string {
-  return ASCII.test(text) ? text : escapeUnseen(text, UNSEEN.text);
+  return ASCII.test(text) ? text : escapeUnseen(text, ALLOWED.text);
 }
 
 /** Escapes a key for display on one line; {@link typed} is the inverse. */
 export function shown(key: Bytes): string {
   if (/^[ -[\]-~]*$/.test(key)) return key;
-  return escapeUnseen(losslessText(fromLatin1(key)).replaceAll('\\', '\\\\'), UNSEEN.key);
+  return escapeUnseen(losslessText(fromLatin1(key)).replaceAll('\\', '\\\\'), ALLOWED.key);
 }
 
 /** Parses a key that the user typed: `\x00` is a byte, and `\\` a backslash. */
