@@ -154,7 +154,7 @@ describe('the console names causes', () => {
     });
   });
 
-  it('members of other releases -> an unknown condition and an unknown version are shown', async (t) => {
+  it('members of other releases -> an unknown condition and their version are shown', async (t) => {
     await Visitor.visit(t, await ConsoleMember.start(t), async (v) => {
       await v.page.route(/console\/members/i, async (route) => {
         const { members, ...rest } = (await (await route.fetch()).json()) as {
@@ -163,14 +163,14 @@ describe('the console names causes', () => {
         const conditions = [{ name: 'future', text: 'the text of the server', is_error: true }];
         const changed = members.map((one) => ({
           ...one,
-          facts: { ...one.facts, conditions, product_version: '' },
+          facts: { ...one.facts, conditions, product_version: '9.8.7' },
         }));
         await route.fulfill({ json: { ...rest, members: changed } });
       });
       await v.open('cluster');
       await v.role('alert').getByText('m1 reports the condition “future”').waitFor();
       await v.sees('the text of the server');
-      await v.sees('≤ 0.6.0');
+      await v.sees('9.8.7');
     });
   });
 });
