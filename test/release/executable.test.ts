@@ -13,7 +13,7 @@ import {
   statSync,
   writeFileSync,
 } from 'node:fs';
-import { dirname, join, resolve } from 'node:path';
+import { basename, dirname, join, resolve } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { WebSocket } from 'ws';
 import { tryRelease } from '../../tools/release/trial.ts';
@@ -48,11 +48,13 @@ function bareRoot(t: TestContext, volume: string, volumeOptions = 'rw'): Place {
   const root = folderFor(t);
   const listing = execFileSync('ldd', [join(RELEASE, 'etcd')], { encoding: 'utf8' });
   const libraries = [...listing.matchAll(/(\/\S+) \(0x/g)].map(([, path = '']) => path);
+  const standard = dirname(/\/\S+\/libc\.so\.6/.exec(listing)?.[0] ?? '');
   // The checksum addon also needs librt, which is part of glibc.
-  libraries.push(/\/\S+\/libc\.so\.6/.exec(listing)?.[0].replace('libc.so.6', 'librt.so.1') ?? '');
-  for (const path of libraries) {
-    mkdirSync(join(root, dirname(path)), { recursive: true });
-    copyFileSync(path, join(root, path));
+  for (const path of [...libraries, join(standard, 'librt.so.1')]) {
+    // Without `ld.so.cache`, the loader searches only its standard directories.
+    const directory = join(root, basename(path).startsWith('ld-') ? dirname(path) : standard);
+    mkdirSync(directory, { recursive: true });
+    copyFileSync(path, join(directory, basename(path)));
   }
   for (const path of ['/proc', RELEASE, volume]) mkdirSync(join(root, path), { recursive: true });
   const script = `set -e
@@ -109,7 +111,7 @@ describe('the release archive', () => {
 
   it('has the licences of Node, of native libraries, and of bundled packages', () => {
     const text = readFileSync(join(RELEASE, 'THIRD-PARTY-LICENSES.txt'), 'utf8');
-    assert.match(text, /^Node\.js v\d+.*\n\nNode\.js is licensed for use as follows/);
+    assert.match(text, /^Node\.js v\d+.*\n\nthe licence of Node\.js\n/);
     for (const name of ['LevelDB', 'Snappy', 'pino', '@aws-sdk/client-s3', 'ws', 'preact']) {
       assert.ok(text.includes(`-\n${name}\n\n`), name);
     }
