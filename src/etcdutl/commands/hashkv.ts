@@ -30,12 +30,13 @@ async function run({
   args: [path = ''],
   flags,
   ports,
+  logger,
   printer,
   print,
 }: CommandCall): Promise<void> {
   const format = printer();
   checkExists(path, ports.files);
-  const found = await hashKv(path, flags.number('rev'), ports);
+  const found = await hashKv(path, flags.number('rev'), ports, logger);
   if (found instanceof MvccError) throw new CommandError(ERROR_TEXTS[found.code] ?? found.message);
   print(format(valuesOf(found)));
 }

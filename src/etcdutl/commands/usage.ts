@@ -53,14 +53,14 @@ export const usageCommand: Command = {
 };
 
 async function run(call: CommandCall): Promise<void> {
-  const { flags, ports, print } = call;
+  const { flags, ports, logger, print } = call;
   const format = FORMATS.get(flags.text('write-out'));
   if (format === undefined) throw unsupportedFormat(flags.text('write-out'), [...FORMATS.keys()]);
   const query = { prefix: prefixOf(call), onProgress: progressLog('measuring the usage', call) };
   const path = pathOf(call);
   if (path === undefined) return print(format(await usageOfMember(call, query)));
   checkPath(path, call);
-  const report = await usageOfPath(path, query, ports).catch((error: unknown) => {
+  const report = await usageOfPath(path, query, ports, logger).catch((error: unknown) => {
     if (!(error instanceof InUseError)) throw error;
     throw new CommandError(error.message, ExitCode.error, RUNNING_HINT);
   });

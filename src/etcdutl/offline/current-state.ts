@@ -19,19 +19,27 @@ const SILENT: Logger = { debug: ignore, info: ignore, warn: ignore, error: ignor
 
 /**
  * The backend of a killed member can lack its last second of writes. If the WAL is stored elsewhere or
- * cannot be replayed, the backend is read alone, as etcd's tools do. Rejects as `layoutOf` does.
+ * cannot be replayed, the backend is read alone, as etcd's tools do, with a warning. Rejects as
+ * `layoutOf` does.
  */
 export async function openCurrentState(
   paths: DataDirPaths,
   ports: StoppedPorts,
+  logger: Logger,
 ): Promise<StoppedState> {
   const isOwn = (await layoutOf(paths, readOnlyPorts(ports))) === 'etcd-ts';
+  let reason = isOwn ? `${paths.wal} does not exist` : "the directory is etcd's";
   try {
     if (isOwn && ports.files.stat(paths.wal) !== undefined) return await replayWal(paths, ports);
   } catch (error) {
     if (!(error instanceof CodedError)) throw error;
+    reason = error.message;
   }
-  return openStoppedState(paths, readOnlyPorts(ports));
+  const state = await openStoppedState(paths, readOnlyPorts(ports));
+  logger.warn('the WAL is not read; if the member was killed, its last writes may be missing', {
+    reason,
+  });
+  return state;
 }
 
 async function replayWal(paths: DataDirPaths, stopped: StoppedPorts): Promise<OwnState> {

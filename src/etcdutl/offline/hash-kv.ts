@@ -1,6 +1,7 @@
 /** Computes the hash of the HashKV RPC offline, from files. */
 import { equalBytes } from '../../base/bytes.ts';
 import type { Revision } from '../../base/ids.ts';
+import type { Logger } from '../../base/ports/logger.ts';
 import { type DatabaseSource } from '../../member/state-transfer/backend-source.ts';
 import {
   hashRows,
@@ -26,11 +27,12 @@ export async function hashKv(
   path: string,
   revision: Revision,
   ports: StoppedPorts,
+  logger: Logger,
 ): Promise<OrMvccError<RevisionHash>> {
   if (ports.files.stat(path)?.isDirectory !== true) {
     return withDatabase(path, ports, (file) => hashOf(fileSource(file), revision));
   }
-  const state = await openCurrentState(dataDirPaths(path), ports);
+  const state = await openCurrentState(dataDirPaths(path), ports, logger);
   try {
     // Rejects if the backend has lost a write batch.
     if (state.layout === 'etcd-ts') await loadMeta(state.backend);

@@ -1,5 +1,6 @@
 /** The usage report of a file or a stopped member. It builds the key index, as a start does. */
 import type { Backend, KeyRow } from '../../base/ports/backend.ts';
+import type { Logger } from '../../base/ports/logger.ts';
 import { runSteps } from '../../base/steps.ts';
 import { type BboltFile, EtcdLayout } from '../../bbolt/index.ts';
 import {
@@ -34,11 +35,12 @@ export async function usageOfPath(
   path: string,
   query: UsageQuery,
   ports: StoppedPorts,
+  logger: Logger,
 ): Promise<UsageReport> {
   const rows = new RowIndex(query);
   if (ports.files.stat(path)?.isDirectory !== true)
     return withDatabase(path, ports, (file) => usageOfFile(file, rows));
-  const state = await openCurrentState(dataDirPaths(path), ports);
+  const state = await openCurrentState(dataDirPaths(path), ports, logger);
   try {
     if (state.layout === 'etcd') return await usageOfFile(state.file, rows);
     return await usageOfBackend(state.backend, rows);

@@ -9,6 +9,7 @@ import { MemoryBackend, MemoryBackendDisk } from '../../../sim/memory-backend.ts
 import { MemoryFileSystem } from '../../../sim/memory-file-system.ts';
 import { contentOf, open, writtenInPlace } from '../../../support/core/bbolt/bbolt-files.ts';
 import { golden } from '../../../support/core/bbolt/golden.ts';
+import { RecordingLogger } from '../../../support/fakes/recording-logger.ts';
 
 const CONTENT = contentOf(open(golden('etcd-3.5.30.db')));
 
@@ -49,12 +50,22 @@ describe('offline hashKv', () => {
     await writePointer(etcdTsFiles, '/data/member/kv', 1);
     const state = await inBackend();
     for (const revision of [0, 758, 700, 600]) {
-      const ofFile = await hashKv('/data/member/snap/db', revision, {
-        files,
-        locks,
-        openBackend: noState,
-      });
-      const ofDir = await hashKv('/data', revision, { files, locks, openBackend: noState });
+      const ofFile = await hashKv(
+        '/data/member/snap/db',
+        revision,
+        {
+          files,
+          locks,
+          openBackend: noState,
+        },
+        new RecordingLogger(),
+      );
+      const ofDir = await hashKv(
+        '/data',
+        revision,
+        { files, locks, openBackend: noState },
+        new RecordingLogger(),
+      );
       const opened: string[] = [];
       const openBackend = (path: string) => {
         opened.push(path);
@@ -62,7 +73,12 @@ describe('offline hashKv', () => {
       };
       assert.deepEqual(ofDir, ofFile);
       assert.deepEqual(
-        await hashKv('/data', revision, { files: etcdTsFiles, locks, openBackend }),
+        await hashKv(
+          '/data',
+          revision,
+          { files: etcdTsFiles, locks, openBackend },
+          new RecordingLogger(),
+        ),
         ofFile,
       );
       assert.deepEqual(opened, ['/data/member/kv/1']);
@@ -86,7 +102,7 @@ describe('offline hashKv', () => {
     await backend.close();
     whole.dropBatch(1);
     const openBackend = () => MemoryBackend.open(whole);
-    await assert.rejects(hashKv('/data', 0, { files, locks, openBackend }), {
+    await assert.rejects(hashKv('/data', 0, { files, locks, openBackend }, new RecordingLogger()), {
       code: 'BACKEND_CORRUPT',
     });
     assert.equal(whole.lockedBy, undefined);
@@ -96,10 +112,13 @@ describe('offline hashKv', () => {
     const path = '/data/member/snap/db';
     const files = withFile(path, golden('etcd-3.5.30.db'));
     const busy = { lockedByOthers: (paths: readonly string[]) => [...paths] };
-    await assert.rejects(hashKv('/data', 0, { files, locks: busy, openBackend: noState }), {
-      code: 'OFFLINE_REFUSED',
-      message: `${path} is in use by another process`,
-    });
+    await assert.rejects(
+      hashKv('/data', 0, { files, locks: busy, openBackend: noState }, new RecordingLogger()),
+      {
+        code: 'OFFLINE_REFUSED',
+        message: `${path} is in use by another process`,
+      },
+    );
   });
 
   it('returns an error for a compacted or future revision', async () => {
@@ -107,7 +126,7 @@ describe('offline hashKv', () => {
     const ports = { files, locks, openBackend: noState };
     const codes = [];
     for (const revision of [2, 10_000]) {
-      const found = await hashKv('/data', revision, ports);
+      const found = await hashKv('/data', revision, ports, new RecordingLogger());
       codes.push(found instanceof MvccError ? found.code : found);
     }
     assert.deepEqual(codes, ['MVCC_COMPACTED', 'MVCC_FUTURE_REVISION']);

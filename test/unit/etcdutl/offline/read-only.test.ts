@@ -92,6 +92,18 @@ describe('commands that only read', () => {
     assert.equal(await utl('hashkv', data), await utl('hashkv', newest));
   });
 
+  it('a WAL that is elsewhere, or corrupt -> usage and hashkv say that they have not read it', async () => {
+    const commands = ['usage', 'hashkv'];
+    copy(newest, data);
+    for (const command of commands) assert.doesNotMatch(await utl(command, data), /WAL/);
+    fs.writeFileSync(lastIn(wal, '.wal'), Buffer.alloc(4096, 1));
+    for (const command of commands)
+      assert.match(await utl(command, data), /^0 .*the WAL is not read/);
+    fs.rmSync(wal, { recursive: true });
+    for (const command of commands)
+      assert.match(await utl(command, data), /^0 .*the WAL is not read.*wal does not exist/);
+  });
+
   it('OFFLINE-I5: logs that are newer than a restored copy are ignored, but not moved', async () => {
     copy(older, data);
     fs.cpSync(`${newest}/member/kv`, kv, { recursive: true, force: false });
