@@ -4,7 +4,7 @@
  * `--quick` leaves out {@link SLOW} and `--shard i/n` runs every nth file; see `unit-quick.ts`.
  */
 import { readdirSync } from 'node:fs';
-import { it } from 'node:test';
+import { beforeEach, it } from 'node:test';
 import { parseArgs } from 'node:util';
 
 /**
@@ -33,6 +33,19 @@ const SLOW = [
   'member/state-transfer/stage-snapshot',
   'daemon/srv-discovery',
 ];
+
+/** `--test-timeout` fails a test that hangs, but the handles that it holds would keep the process alive. */
+const TEST_MS_MAX = 600_000;
+
+let running = '';
+const watchdog = setTimeout(() => {
+  process.stderr.write(`"${running}" has not finished within ${TEST_MS_MAX} ms\n`);
+  process.exit(1);
+}, TEST_MS_MAX).unref();
+beforeEach(({ name }) => {
+  running = name;
+  watchdog.refresh();
+});
 
 const { values } = parseArgs({
   options: { quick: { type: 'boolean' }, shard: { type: 'string', default: '0/1' } },
