@@ -6,10 +6,16 @@
 /** The oldest version of Node that `package.json` allows. */
 const MAJOR_MIN = 26;
 
+/** The error message if Node is too old, else undefined. */
+export function tooOldText(program: string): string | undefined {
+  if (Number.parseInt(process.versions.node, 10) >= MAJOR_MIN) return undefined;
+  const found = `${process.execPath} is ${process.version}`;
+  return `${program} needs Node.js ${MAJOR_MIN} or later, but ${found}.`;
+}
+
 /** If Node is too old, prints the required version to stderr and returns false. */
 export function isNodeNewEnough(program: string): boolean {
-  if (Number.parseInt(process.versions.node, 10) >= MAJOR_MIN) return true;
-  const found = `${process.execPath} is ${process.version}`;
-  process.stderr.write(`${program} needs Node.js ${MAJOR_MIN} or later, but ${found}.\n`);
-  return false;
+  const text = tooOldText(program);
+  if (text !== undefined) process.stderr.write(`${text}\n`);
+  return text === undefined;
 }

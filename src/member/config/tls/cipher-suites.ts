@@ -83,7 +83,7 @@ export function missingCipherSuites(names: readonly string[]): string[] {
   return names.filter((name) => TLS12_SUITES.has(name) && TLS12_SUITES.get(name) === undefined);
 }
 
-/** Allows RSA keys of 1,024 bits, as Go does. The default level of newer Node.js versions does not. */
+/** Allows RSA keys of 1,024 bits, as Go does. Node's default level does not. */
 const SECURITY_LEVEL = '@SECLEVEL=1';
 
 /** Converts Go suite names to Node's `ciphers` option, in order. Empty means the default suites. */

@@ -4,17 +4,21 @@ import { describe, it } from 'node:test';
 import { ROOT, run } from '../../../support/processes.ts';
 
 describe('node-version', () => {
-  for (const launcher of ['dist/bin', 'tools/commands']) {
-    for (const command of ['etcd-ts', 'etcdutl-ts']) {
-      it(`${launcher}/${command} on Node.js 25 -> exit code 1, and the version that it needs`, async () => {
-        const script = `
-          Object.defineProperty(process.versions, 'node', { value: '25.9.0' });
-          require(${JSON.stringify(`${ROOT}/${launcher}/${command}.js`)});`;
-        const { code, stderr } = await run(process.execPath, ['-e', script]);
-        assert.equal(code, 1);
-        assert.match(stderr, new RegExp(`^${command} needs Node.js 26 or later, but .*\n$`));
-      });
-    }
+  for (const file of [
+    'dist/bin/etcd-ts.js',
+    'dist/bin/etcdutl-ts.js',
+    'dist/program/library.js',
+    'tools/commands/etcd-ts.js',
+    'tools/commands/etcdutl-ts.js',
+  ]) {
+    it(`${file} on Node.js 25 -> exit code 1, and the version that it needs`, async () => {
+      const script = `
+        Object.defineProperty(process.versions, 'node', { value: '25.9.0' });
+        require(${JSON.stringify(`${ROOT}/${file}`)});`;
+      const { code, stderr } = await run(process.execPath, ['-e', script]);
+      assert.equal(code, 1);
+      assert.match(stderr, /\betcd(utl)?-ts needs Node\.js 26 or later, but .*\.$/m);
+    });
   }
 
   it('the files loaded before the version check use only syntax that old Node can parse', () => {
