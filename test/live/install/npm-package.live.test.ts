@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { cpSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { cpSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { build } from 'rolldown';
@@ -116,7 +116,9 @@ describe('the npm package', () => {
         "require('./suite.cjs').librarySuite(require('etcd-ts'), it);",
       );
       const args = `node_modules/${runner} --testTimeout=60000 sandbox.test.js`.split(' ');
-      assert.ok(JSON.parse(await runNode(folder, ...args)).numPassedTests >= 7);
+      const report = join(folder, `${runner.split('/')[0]}-report.json`);
+      await runNode(folder, ...args, `--outputFile=${report}`);
+      assert.ok(JSON.parse(readFileSync(report, 'utf8')).numPassedTests >= 7);
     });
   }
 });
