@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { COMMIT_CHECK_MS } from '../../../src/member/runtime/node/commit-saver.ts';
-import { call, KV } from '../../support/clients/grpc-client.ts';
+import { call, grpcClient, KV } from '../../support/clients/grpc-client.ts';
 import { HangingDevice, hangingDeviceSkipReason } from '../../support/faults/hanging-device.ts';
 import { LiveCluster } from '../../support/live-cluster.ts';
 import { untilLogged } from '../../support/member-log.ts';
@@ -29,6 +29,14 @@ const KEYS = 400;
 const key = (number: number): Buffer => Buffer.from(`k${number}`);
 const value = (number: number): string => `${number}`.padEnd(50_000, '.');
 
+/** Lets nothing but reads wait for the device: a member reports a hung write instead of a hung read. */
+async function finishWrites(client: Parameters<typeof call>[0]): Promise<void> {
+  // It commits the write buffer.
+  await call(client, '/etcdserverpb.Maintenance/Hash', {});
+  // The commit index of the last put reaches the WAL later.
+  await sleep(5 * COMMIT_CHECK_MS);
+}
+
 it("the leader's device hangs -> it hands over, redirects, and responds to probes", {
   skip,
 }, async (t) => {
@@ -46,10 +54,7 @@ it("the leader's device hangs -> it hands over, redirects, and responds to probe
   await cluster.moveLeader(sick);
   const client = cluster.client(sick);
   for (let at = 0; at < KEYS; at++) await KV.put(client, key(at), Buffer.from(value(at)));
-  // It commits the write buffer, so that nothing but the read waits for the device.
-  await call(client, '/etcdserverpb.Maintenance/Hash', {});
-  // The commit index of the last put reaches the WAL later. A hang of that write is another stall.
-  await sleep(5 * COMMIT_CHECK_MS);
+  await finishWrites(client);
   const page = (path: string): Promise<Response> =>
     fetch(`http://${sick.endpoint}${path}`, { signal: AbortSignal.timeout(TIMEOUT_MS) });
 
@@ -122,13 +127,21 @@ it('a device hangs under partly cached files, and clients keep reading -> probes
     const put = (number: number) => KV.put(client, key(number), Buffer.alloc(10_000, number));
     await Promise.all(numbers.slice(at, at + 100).map(put));
   }
-  await call(client, '/etcdserverpb.Maintenance/Hash', {});
+  await finishWrites(client);
 
   device.hang(() => readStretches(device.folder));
-  const reads = numbers.map((number) => KV.get(client, key(number)).catch(String));
-  await until('a stalled read', () => /member is stalled.*"stage":"read"/.test(member.log));
+  // Node's HTTP/2 client fails all calls of a connection if over 5,000 begin at once.
+  const clients = [client, grpcClient(member.endpoint)] as const;
+  t.after(() => clients[1].close());
+  const reads = numbers.map((number) =>
+    KV.get(clients[number % 2 === 0 ? 0 : 1], key(number)).catch(String),
+  );
+  await untilLogged(member, /member is stalled.*"stage":"read"/);
   const signal = AbortSignal.timeout(TIMEOUT_MS);
   assert.equal((await fetch(`http://${member.endpoint}/livez`, { signal })).status, 200);
   device.resume();
-  await Promise.all(reads);
+  assert.doesNotMatch(
+    (await Promise.all(reads)).map((text) => text?.slice(0, 100)).join(),
+    /Error/,
+  );
 });
