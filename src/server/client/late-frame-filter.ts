@@ -4,6 +4,9 @@
  * A server sends such frames until it has read the reset. nghttp2 counts each as a
  * "glitch", and closes the connection after about 1,000. Node has no option for that limit, and one
  * cancelled watch can exceed it.
+ *
+ * nghttp2 also closes the connection if input arrives while over 5,000 frames wait to be sent, as
+ * after a burst of calls or resets. Input therefore waits until the session has written those.
  */
 import type { OnReadOpts, Socket } from 'node:net';
 import { Duplex } from 'node:stream';
@@ -13,6 +16,8 @@ import { FRAME_HEADER_BYTES, FrameType, readU31, writeFrameHeader } from '../../
 export const FILTER_SETTINGS = { headerTableSize: 0 } as const;
 
 const READ_BYTES = 256 * 1024;
+/** Leaves room for the 1,000 acknowledgements that nghttp2 may add while it parses. */
+const UNSENT_FRAMES_MAX = 4000;
 
 type Callback = (error?: Error | null) => void;
 
@@ -29,9 +34,11 @@ export class LateFrameFilter extends Duplex {
   #hasHeaderBlock = false;
   /** The flow-controlled bytes that have been dropped, and not yet returned to the server's window. */
   #owedBytes = 0;
+  /** Whether input waits for the session's next write. */
+  #awaitsWrite = false;
 
   /** `dial` must return a socket that is still connecting. */
-  constructor(dial: (options: { onread: OnReadOpts }) => Socket) {
+  constructor(dial: (options: { onread: OnReadOpts }) => Socket, unsentFrames: () => number) {
     super();
     const socket = dial({
       onread: { buffer: () => this.#readBuffer, callback: (length) => this.#onRead(length) },
@@ -39,7 +46,11 @@ export class LateFrameFilter extends Duplex {
     this.socket = socket;
     this.cork();
     socket.once('encrypted' in socket ? 'secureConnect' : 'connect', () => {
-      socket.on('data', (bytes: Buffer) => this.#receive(bytes));
+      socket.on('data', (bytes: Buffer) => {
+        this.#awaitsWrite = unsentFrames() > UNSENT_FRAMES_MAX;
+        if (this.#awaitsWrite) socket.pause().unshift(bytes);
+        else this.#receive(bytes);
+      });
       // Frames must wait unfiltered, since their stream may be reset meanwhile. An earlier pause would
       // stop the TLS handshake, for which the session's first write waits before the session resumes.
       this.on('pause', () => socket.pause()).on('resume', () => socket.resume());
@@ -56,6 +67,7 @@ export class LateFrameFilter extends Duplex {
   /** The session writes whole frames, so a frame of the filter may follow any write. */
   override _writev(chunks: { chunk: Buffer }[], callback: Callback): void {
     this.socket.write(Buffer.concat(chunks.map(({ chunk }) => chunk)), callback);
+    if (this.#awaitsWrite && !this.isPaused()) this.socket.resume();
   }
 
   override _final(callback: Callback): void {

@@ -89,7 +89,7 @@ export class Transport {
     rules: TransportRules,
     ports: TransportPorts,
   ) {
-    const filter = new LateFrameFilter(dial);
+    const filter = new LateFrameFilter(dial, () => this.#session.state.outboundQueueSize ?? 0);
     const { socket } = filter;
     const session = connect('http://server', {
       createConnection: () => filter,

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { type ClientHttp2Session, constants, type ServerHttp2Stream } from 'node:http2';
 import { createRequire, syncBuiltinESMExports } from 'node:module';
-import { type AddressInfo, createServer } from 'node:net';
+import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { describe, it } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import { FrameType } from '../../../../src/http2/frame.ts';
@@ -139,6 +139,31 @@ describe('CLIENT-I3: the limits of a connection', () => {
       until('one connection', () => a.sessions.size === 1),
       30_000,
     );
+  });
+
+  it("more calls at once than fit into nghttp2's queue of frames -> none fails", async (t) => {
+    const sockets: Socket[] = [];
+    const server = createServer((socket) => {
+      sockets.push(socket);
+      socket.on('error', ignore).resume().write(settings());
+    });
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    t.after(() => server.close());
+    const { client } = await ScriptedChannel.start(t);
+    client.useEndpoints([`127.0.0.1:${(server.address() as AddressInfo).port}`]);
+    let ended = 0;
+    const open = () => client.open(PATH, {}, { onMessage: ignore, onEnd: () => ended++ });
+    const watch = open();
+    await until('the connection', () => watch.endpoint !== undefined);
+    // nghttp2 checks the queue when a frame arrives, here before Node has sent the calls.
+    await turn();
+    const [socket = assert.fail()] = sockets;
+    let received = Buffer.alloc(0);
+    socket.on('data', (bytes: Buffer) => (received = Buffer.concat([received, bytes])));
+    socket.write(frame({ type: FrameType.PING }, Buffer.from('held 123')));
+    for (let count = 0; count < 6000; count++) open();
+    await until('the response to the ping', () => ended > 0 || received.includes('held 123'));
+    assert.deepEqual([ended, sockets.length], [0, 1]);
   });
 
   it('paused calls do not use up the flow-control window of their connection', async (t) => {

@@ -35,10 +35,13 @@ async function connected() {
     },
   });
   let onread!: OnReadOpts;
-  const filter = new LateFrameFilter((options) => {
-    onread = options.onread;
-    return socket as Socket;
-  }).on('data', (bytes) => passed.push(Buffer.from(bytes)));
+  const filter = new LateFrameFilter(
+    (options) => {
+      onread = options.onread;
+      return socket as Socket;
+    },
+    () => 0,
+  ).on('data', (bytes) => passed.push(Buffer.from(bytes)));
   /** Reads as a socket does. */
   const read = (bytes: Uint8Array): void => {
     const buffer = (onread.buffer as () => Buffer)();
@@ -96,7 +99,10 @@ describe('CLIENT-I5: frames of streams that have been reset', () => {
     const { port } = server.address() as AddressInfo;
     const to = { host: '127.0.0.1', port, ca: authority.certificate };
     const passed: Buffer[] = [];
-    const filter = new LateFrameFilter((options) => connect({ ...to, ...options }));
+    const filter = new LateFrameFilter(
+      (options) => connect({ ...to, ...options }),
+      () => 0,
+    );
     t.after(() => filter.destroy());
     filter.on('data', (bytes) => passed.push(Buffer.from(bytes)));
     await once(filter.socket, 'connect');
