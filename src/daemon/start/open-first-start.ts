@@ -4,6 +4,7 @@ import type { BootstrapPlan } from '../../member/data-dir/bootstrap-plan.ts';
 import { FirstStart } from '../../member/data-dir/first-start.ts';
 import { ExtensionRpcClient } from '../../server/peer/rpc/extension-rpc-client.ts';
 import { HttpRemoteCluster } from '../../server/peer/rpc/http-remote-cluster.ts';
+import { afterReplay } from '../../server/peer/rpc/replayed-members.ts';
 import { realScheduler } from '../../server/platform/real-ports.ts';
 import type { Prepared } from './prepare.ts';
 
@@ -21,7 +22,7 @@ export function openFirstStart(
     after: (delayMs, task) => realScheduler.after(delayMs, () => (isClosed ? undefined : task())),
   };
   const firstStart = new FirstStart(plan, timeoutMs, {
-    remote,
+    remote: afterReplay(remote),
     requestReport: (peer) => extensionRpc.callText(peer, 'report', ''),
     scheduler,
     logger,

@@ -2,6 +2,7 @@ import type { Scheduler } from '../../base/ports/scheduler.ts';
 import { MAINTENANCE_LOGGER } from '../../features/feature.ts';
 import { Rejoin } from '../../features/self-healing/rejoin.ts';
 import { ExtensionRpcClient } from '../../server/peer/rpc/extension-rpc-client.ts';
+import { afterReplay } from '../../server/peer/rpc/replayed-members.ts';
 import { startingMemberHandler } from '../../server/peer/serve/starting-member.ts';
 import { DataVolumes } from '../../server/platform/files/data-volumes.ts';
 import { realClock, realRandom, realScheduler } from '../../server/platform/real-ports.ts';
@@ -30,7 +31,7 @@ export function openRejoin(
   };
   const rejoin: Rejoin = new Rejoin(config, {
     names: bootstrapPorts.names,
-    remote: bootstrapPorts.remote,
+    remote: afterReplay(bootstrapPorts.remote),
     discover: bootstrapPorts.discover,
     disks: new DataVolumes(config),
     // The operator's `bootstrap` request goes to the client port, because the peer port accepts a

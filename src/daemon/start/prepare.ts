@@ -20,7 +20,7 @@ export interface Prepared {
   readonly peerTls: PeerTls;
   readonly dialTls: DialTls;
   /** How a member without data finds its cluster. */
-  readonly bootstrapPorts: BootstrapPorts;
+  readonly bootstrapPorts: BootstrapPorts & { readonly remote: HttpRemoteCluster };
 }
 
 export async function prepare(
@@ -34,7 +34,7 @@ export async function prepare(
   const peerTls = await PeerTls.open(config.peerTls, logger);
   const settings = await openLiveSettings(config, logger);
   const dialTls: DialTls = peerTls.connect;
-  const bootstrapPorts: BootstrapPorts = {
+  const bootstrapPorts: Prepared['bootstrapPorts'] = {
     names,
     remote: new HttpRemoteCluster(dialTls),
     discover: (service, own) => {

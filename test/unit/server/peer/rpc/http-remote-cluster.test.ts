@@ -5,6 +5,7 @@ import type { AddressInfo } from 'node:net';
 import { describe, it } from 'node:test';
 import { PEER_RESPONSE_BYTES_MAX } from '../../../../../src/server/client/peer-request.ts';
 import { HttpRemoteCluster } from '../../../../../src/server/peer/rpc/http-remote-cluster.ts';
+import { afterReplay } from '../../../../../src/server/peer/rpc/replayed-members.ts';
 
 /** Starts a server with `listener`, runs `send` against it, and stops it. */
 async function withServer<T>(
@@ -49,6 +50,24 @@ describe('http remote cluster', () => {
       { id: 2n ** 64n - 1n, peerURLs: ['http://b:1'], isLearner: true, name: '', clientURLs: [] },
     ]);
   });
+
+  for (const [server, status, names] of [
+    ['etcd, which may be replaying its WAL -> the second list', 404, 'second'],
+    ['etcd-ts -> the first list', 405, 'first'],
+  ] as const) {
+    it(`STORAGE-I6: the peer runs ${server}`, async () => {
+      const lists = ['first', 'second'].map((name) => `[{"id":1,"peerURLs":[],"name":"${name}"}]`);
+      const listener: RequestListener = (request, response) => {
+        const isList = request.url === '/members';
+        response.writeHead(isList ? 200 : status, { 'X-Etcd-Cluster-ID': '1' });
+        response.end(isList ? lists.shift() : '');
+      };
+      const found = await withServer(listener, (remote, url) =>
+        afterReplay(remote).cluster(url, 1000),
+      );
+      assert.equal(found.members.map(({ name }) => name).join(), names);
+    });
+  }
 
   it('parses the server and cluster versions from /version', async () => {
     const body = '{"etcdserver":"3.5.30","etcdcluster":"3.5.0"}';
