@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { existsSync, rmSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { call, grpcClient } from '../../support/clients/grpc-client.ts';
+import { call, callBytes, encodeRequest, grpcClient } from '../../support/clients/grpc-client.ts';
 import { LiveCluster } from '../../support/live-cluster.ts';
 import {
   freePort,
@@ -15,6 +15,7 @@ import {
 import { until } from '../../support/until.ts';
 
 const REMEDY = /ended \(1\).*member replace.*--auto-rejoin/s;
+const TXN = '/etcdserverpb.KV/Txn';
 
 async function loseDisk(member: MemberProcess): Promise<void> {
   await member.kill();
@@ -84,6 +85,37 @@ describe('a member that has lost its disk', { skip: liveSkipReason('etcd') }, ()
       assert.ok(!existsSync(first.dataDir));
     });
   }
+
+  it('STORAGE-I6: an etcd peer replays a long WAL before it lists the member as started', async (t) => {
+    const ports = [await freePort(), await freePort(), await freePort()];
+    const initialCluster = ports.map((port, at) => `m${at}=http://127.0.0.1:${port}`).join();
+    const launch = async (at: number, kind: 'etcd' | 'etcd-ts'): Promise<MemberProcess> => {
+      const flags = ['--max-txn-ops=200000'];
+      const options = { kind, name: `m${at}`, peerPort: ports[at] ?? 0, initialCluster, flags };
+      const member = await MemberProcess.launch(options);
+      t.after(() => member.dispose());
+      return member;
+    };
+    const [a, b] = [await launch(0, 'etcd'), await launch(1, 'etcd')];
+    await a.untilServing();
+    const client = grpcClient(a.endpoint);
+    t.after(() => client.close());
+    // The branch that does not run makes an entry cheap to apply, but slow to decode.
+    const key = Buffer.from('k');
+    const failure = Array.from({ length: 100_000 }, () => ({ requestRange: { key } }));
+    const txn = encodeRequest(TXN, { success: [{ requestPut: { key } }], failure });
+    for (let count = 0; count < 40; count++) await callBytes(client, TXN, txn);
+    const lost = await launch(2, 'etcd-ts');
+    await lost.untilServing();
+    // Its sync also stores the commit index of the third member's start.
+    await call(client, '/etcdserverpb.KV/Put', { key });
+    await Promise.all([loseDisk(lost), a.stop(), b.kill()]);
+    lost.spawn();
+    await until('it waits', () => lost.log.includes('waiting for peers to show that it is new'));
+    a.spawn();
+    await assert.rejects(lost.untilServing(), REMEDY);
+    assert.ok(!existsSync(lost.dataDir));
+  });
 
   it('START-I4: two of three initial members have lost their disks, and only a later one runs -> no second cluster', async (t) => {
     const cluster = await LiveCluster.start(3, {

@@ -11,9 +11,11 @@ import {
   firstResponse,
   type RemoteCluster,
 } from '../../../member/data-dir/remote-cluster.ts';
+import { LeaseInternalRequest, LeaseTimeToLiveRequest } from '../../../pb/index.ts';
 import { type DialTls, PeerAgents } from '../../client/peer-agents.ts';
 import { requestPeer } from '../../client/peer-request.ts';
 import { EXTENSION_PREFIX } from './extension-rpc-client.ts';
+import { TIME_TO_LIVE_PATH } from './lease-pipelines.ts';
 
 interface TextResponse {
   readonly body: string;
@@ -68,15 +70,29 @@ export class HttpRemoteCluster implements RemoteCluster {
     return (await this.#request(peerURL, EXTENSION_PREFIX, timeoutMs)).status === 405;
   }
 
+  /**
+   * Rejects unless an etcd peer applies the entries that it has queued within a second. It waits for
+   * them before it looks up a lease, also without a quorum. No lease has the ID 0.
+   */
+  async confirmApplied(peerURL: string, timeoutMs: number): Promise<void> {
+    const leaseTimeToLiveRequest = LeaseTimeToLiveRequest.create({ ID: 0n });
+    const body = LeaseInternalRequest.encode({ leaseTimeToLiveRequest });
+    const { status } = await this.#request(peerURL, TIME_TO_LIVE_PATH, timeoutMs, body);
+    if (status !== 404)
+      throw invalidResponse(`the peer has not applied its raft log yet (HTTP status ${status})`);
+  }
+
   /** Aborts the requests in flight, and rejects all later ones. */
   close(): void {
     this.#isClosed = true;
     this.#agents.destroy();
   }
 
-  async #request(peerURL: string, path: string, timeoutMs: number) {
+  async #request(peerURL: string, path: string, timeoutMs: number, body?: Uint8Array) {
     if (this.#isClosed) throw new ServerError('SERVER_STOPPED', 'the member has stopped');
-    return requestPeer({ peerURL, path, method: 'GET', timeoutMs }, this.#agents);
+    const content =
+      body === undefined ? ({ method: 'GET' } as const) : ({ method: 'POST', body } as const);
+    return requestPeer({ peerURL, path, timeoutMs, ...content }, this.#agents);
   }
 
   async #get(peerURL: string, path: string, timeoutMs: number): Promise<TextResponse> {

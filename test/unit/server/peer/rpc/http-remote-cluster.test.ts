@@ -51,23 +51,44 @@ describe('http remote cluster', () => {
     ]);
   });
 
-  for (const [server, status, names] of [
-    ['etcd, which may be replaying its WAL -> the second list', 404, 'second'],
-    ['etcd-ts -> the first list', 405, 'first'],
-  ] as const) {
-    it(`STORAGE-I6: the peer runs ${server}`, async () => {
-      const lists = ['first', 'second'].map((name) => `[{"id":1,"peerURLs":[],"name":"${name}"}]`);
+  describe('STORAGE-I6: the list of a peer that may be replaying its WAL', () => {
+    const NEW = '{"id":1,"peerURLs":[]}';
+    const RAN = '{"id":1,"peerURLs":[],"name":"a","clientURLs":["http://a:2"]}';
+    const ADDED = '{"id":2,"peerURLs":[]}';
+
+    /** Serves `lists` in order. Resolves to the names in the result, and the requests that it took. */
+    async function ask(lists: string[], { own = 404, applied = 404 } = {}) {
+      const requests: string[] = [];
       const listener: RequestListener = (request, response) => {
-        const isList = request.url === '/members';
-        response.writeHead(isList ? 200 : status, { 'X-Etcd-Cluster-ID': '1' });
-        response.end(isList ? lists.shift() : '');
+        response.setHeader('X-Etcd-Cluster-ID', '1');
+        if (request.url === '/members') {
+          requests.push('list');
+          response.end(`[${lists.shift()}]`);
+        } else if (request.url === '/leases/internal') {
+          requests.push('wait');
+          response.writeHead(applied).end();
+        } else response.writeHead(own).end();
       };
-      const found = await withServer(listener, (remote, url) =>
+      const { members } = await withServer(listener, (remote, url) =>
         afterReplay(remote).cluster(url, 1000),
       );
-      assert.equal(found.members.map(({ name }) => name).join(), names);
+      return [members.map(({ name }) => name), requests.join(' ')];
+    }
+
+    it('etcd-ts, or all members have run -> the first list', async () => {
+      assert.deepEqual(await ask([NEW], { own: 405 }), [[''], 'list']);
+      assert.deepEqual(await ask([RAN]), [['a'], 'list']);
     });
-  }
+
+    it('etcd -> the first list that applying its entries does not change', async () => {
+      const lists = [NEW, `${RAN},${ADDED}`, `${RAN},${ADDED}`];
+      assert.deepEqual(await ask(lists), [['a', ''], 'list wait list wait list']);
+    });
+
+    it('etcd is still applying -> no list', async () => {
+      await assert.rejects(ask([NEW, NEW], { applied: 408 }), /has not applied its raft log/);
+    });
+  });
 
   it('parses the server and cluster versions from /version', async () => {
     const body = '{"etcdserver":"3.5.30","etcdcluster":"3.5.0"}';
