@@ -64,10 +64,17 @@ export class LateFrameFilter extends Duplex {
 
   override _read(): void {}
 
-  /** The session writes whole frames, so a frame of the filter may follow any write. */
+  /**
+   * The session writes whole frames, so a frame of the filter may follow any write.
+   *
+   * The write completes without waiting for the socket. Input may wait for the session's next write, and
+   * etcd stops reading while its own frames are unsent, so full buffers would block both sides for ever.
+   * Flow control bounds the messages that wait in the socket's queue.
+   */
   override _writev(chunks: { chunk: Buffer }[], callback: Callback): void {
-    this.socket.write(Buffer.concat(chunks.map(({ chunk }) => chunk)), callback);
+    this.socket.write(Buffer.concat(chunks.map(({ chunk }) => chunk)));
     if (this.#awaitsWrite && !this.isPaused()) this.socket.resume();
+    callback();
   }
 
   override _final(callback: Callback): void {

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { type ClientHttp2Session, constants, type ServerHttp2Stream } from 'node:http2';
 import { createRequire, syncBuiltinESMExports } from 'node:module';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
-import { describe, it } from 'node:test';
+import { describe, it, type TestContext } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import { FrameType } from '../../../../src/http2/frame.ts';
 import { DIALLING } from '../../../../src/server/platform/dialling.ts';
@@ -13,7 +13,7 @@ import {
   ScriptedChannel,
   send,
 } from '../../../support/core/grpc/scripted-members.ts';
-import { frame, settings } from '../../../support/core/http2/frames.ts';
+import { frame, reset, settings } from '../../../support/core/http2/frames.ts';
 import { until } from '../../../support/until.ts';
 
 const WAITS = { waitForReady: 'always' } as const;
@@ -141,7 +141,8 @@ describe('CLIENT-I3: the limits of a connection', () => {
     );
   });
 
-  it("more calls at once than fit into nghttp2's queue of frames -> none fails", async (t) => {
+  /** One open call, on a connection whose server side the test reads and writes as bytes. */
+  async function rawConnection(t: TestContext) {
     const sockets: Socket[] = [];
     const server = createServer((socket) => {
       sockets.push(socket);
@@ -151,19 +152,38 @@ describe('CLIENT-I3: the limits of a connection', () => {
     t.after(() => server.close());
     const { client } = await ScriptedChannel.start(t);
     client.useEndpoints([`127.0.0.1:${(server.address() as AddressInfo).port}`]);
-    let ended = 0;
-    const open = () => client.open(PATH, {}, { onMessage: ignore, onEnd: () => ended++ });
+    const calls = { ended: 0 };
+    const open = (metadata = {}) =>
+      client.open(PATH, { metadata }, { onMessage: ignore, onEnd: () => calls.ended++ });
     const watch = open();
     await until('the connection', () => watch.endpoint !== undefined);
+    const [socket = assert.fail()] = sockets;
+    t.after(() => socket.destroy());
+    return { socket, sockets, open, calls };
+  }
+
+  it("more calls at once than fit into nghttp2's queue of frames -> none fails", async (t) => {
+    const { socket, sockets, open, calls } = await rawConnection(t);
     // nghttp2 checks the queue when a frame arrives, here before Node has sent the calls.
     await turn();
-    const [socket = assert.fail()] = sockets;
     let received = Buffer.alloc(0);
     socket.on('data', (bytes: Buffer) => (received = Buffer.concat([received, bytes])));
     socket.write(frame({ type: FrameType.PING }, Buffer.from('held 123')));
     for (let count = 0; count < 6000; count++) open();
-    await until('the response to the ping', () => ended > 0 || received.includes('held 123'));
-    assert.deepEqual([ended, sockets.length], [0, 1]);
+    await until('the response to the ping', () => calls.ended > 0 || received.includes('held 123'));
+    assert.deepEqual([calls.ended, sockets.length], [0, 1]);
+  });
+
+  it('that many calls wait for a server that does not read -> its frames are still read', async (t) => {
+    const { socket, sockets, open, calls } = await rawConnection(t);
+    socket.pause();
+    // Headers are outside flow control. These exceed the buffers of both sockets.
+    for (let count = 0; count < 400; count++) open({ token: `${count}`.padEnd(100_000, '~') });
+    await until('the first headers', () => socket.readableLength > 10_000);
+    for (let count = 0; count < 6000; count++) open();
+    socket.write(reset(1));
+    await until('the end of the first call', () => calls.ended > 0);
+    assert.deepEqual([calls.ended, sockets.length], [1, 1]);
   });
 
   it('paused calls do not use up the flow-control window of their connection', async (t) => {
