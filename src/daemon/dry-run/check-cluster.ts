@@ -93,8 +93,9 @@ async function warnOfOldReleases(
 ): Promise<void> {
   const peers = await etcdQueries(remote).releases(members);
   const found = applyDifference({ isAuthEnabled: true, alarms: [] }, peers);
-  if (found !== undefined)
-    report.warn(`releases: ${found.cause}, and a new voter would not start; ${found.remedy}`);
+  if (found === undefined) return;
+  const outcome = 'a new voter would not start, unless it is the second';
+  report.warn(`releases: ${found.cause}, and ${outcome}; ${found.remedy}`);
 }
 
 interface PeerState {

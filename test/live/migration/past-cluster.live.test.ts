@@ -169,6 +169,20 @@ describe('clusters with a past', { skip: oldEtcdsSkipReason(), concurrency: 2 },
     assert.match(await late.ctl(ROOT, 'get', 'key'), /from 3\.4/);
   });
 
+  it('PEERS-I1: the second voter warns, and the cluster keeps its quorum', async (t) => {
+    const hosts = await hostsOf(t, 'a', 'own');
+    const [a, own] = hosts as [Host, Host];
+    await launchAll('3.5.16', [a]);
+    await addRoot(a);
+    await a.ctl('auth', 'enable');
+    await a.ctl(ROOT, 'member', 'add', 'own', `--peer-urls=${own.peerUrl}`);
+    const member = await own.launch('etcd-ts', hosts, EXISTING, TRIAL);
+    await member.untilServing();
+    await untilLogged(member, LENIENT);
+    await a.ctl(ROOT, 'put', 'key', 'with two voters');
+    assert.match(await own.ctl(ROOT, 'get', 'key'), /with two voters/);
+  });
+
   it('COMPARE-I4: a voter lacks the last write of etcd -> outvoted, and auto-repair does not confirm it', async (t) => {
     const hosts = await hostsOf(t, 'a', 'b', 'own');
     const [a, b, own] = hosts as [Host, Host, Host];

@@ -54,11 +54,10 @@ export class EtcdPeers {
   /** Rejects with SERVER_START_REFUSED. The member must have caught up, and not be published yet. */
   async checkNewVoter(): Promise<void> {
     const { member, etcdQueries } = this.#ports;
-    if (etcdQueries === undefined) return;
-    const facts = this.#facts();
-    // One other voter has no quorum without this member, so it could not disarm an alarm.
-    const canDisarm = member.cluster.members.filter(({ isLearner }) => !isLearner).length > 2;
-    await checkNewVoter(canDisarm ? facts : { ...facts, alarms: [] }, this.#others(), etcdQueries);
+    // One other voter has no quorum without this member, and could not even remove it.
+    const isNeeded = member.cluster.members.filter(({ isLearner }) => !isLearner).length <= 2;
+    if (etcdQueries === undefined || isNeeded) return;
+    await checkNewVoter(this.#facts(), this.#others(), etcdQueries);
   }
 
   /** Calls `done` with the reason why auth must not be enabled, if any; at once if no peer runs etcd. */
