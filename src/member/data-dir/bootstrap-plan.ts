@@ -31,6 +31,8 @@ export interface BootstrapPlan extends StorageIdentity {
   readonly initialMembers: readonly ClusterMember[] | undefined;
   /** The other members, to connect to before the raft log lists any. */
   readonly others: readonly ClusterMember[];
+  /** The ID has not run before, since v2 discovery lets it register only once. */
+  readonly hasNewId?: boolean;
 }
 
 /** A member's registration with a discovery service. */
@@ -82,6 +84,7 @@ export function newClusterPlan(config: Config, initial: InitialCluster): NewClus
     cluster: clusterId(initialMembers.map(({ id }) => id)),
     initialMembers,
     others,
+    hasNewId: config.discovery?.api === 'v2',
   };
 }
 

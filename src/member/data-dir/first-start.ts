@@ -7,6 +7,7 @@
  *
  * - a peer lists it as published: the start fails;
  * - a peer whose cluster has served lists it as unpublished: it starts;
+ * - v2 discovery has registered it: it starts, also because it could not register again after a restart;
  * - a quorum of the members, including this one, has never served, and no peer serves another cluster,
  *   as a survivor does after a restore: the cluster is new, and it starts.
  *
@@ -95,7 +96,7 @@ export class FirstStart {
     });
     if (this.#count('published') > 0)
       throw startRefused(`member ${hexId(member)} has already been bootstrapped`, LOST_DATA_HINT);
-    if (this.#count('unpublished') > 0) return undefined;
+    if (this.#count('unpublished') > 0 || this.#plan.hasNewId === true) return undefined;
     const neverServed = this.#count('never-served');
     // A joining member's cluster exists, so any list of its members is evidence.
     if (initialMembers === undefined && neverServed > 0) return undefined;

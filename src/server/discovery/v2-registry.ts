@@ -36,6 +36,8 @@ export class V2Registry implements Registry {
   readonly #path: string;
   /** Set after a failed attempt to register, which the service may have applied nevertheless. */
   #mayBeRegistered = false;
+  /** The members that were last listed. */
+  #listed: readonly Registration[] = [];
 
   /** `url` is the discovery URL, including the token. All keys are under its path. */
   constructor(url: URL) {
@@ -56,6 +58,7 @@ export class V2Registry implements Registry {
       .filter(({ key = '_' }) => !posix.basename(key).startsWith('_'))
       .sort((a, b) => (a.createdIndex ?? 0) - (b.createdIndex ?? 0))
       .map(({ key = '', value = '' }) => ({ id: posix.basename(key), peers: value }));
+    this.#listed = members;
     return { members, revision: Number(response.headers['x-etcd-index'] ?? 0) };
   }
 
@@ -68,7 +71,7 @@ export class V2Registry implements Registry {
     try {
       parsed = parseBody(await this.#request('PUT', `/${id}?prevExist=false`, form));
     } catch (error) {
-      this.#mayBeRegistered = true;
+      this.#mayBeRegistered = this.#listed.every((member) => member.id !== id);
       throw error;
     }
     if (parsed.errorCode !== EXISTS) nodeOf(parsed);

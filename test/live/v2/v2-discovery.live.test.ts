@@ -7,6 +7,7 @@ import { after, afterEach, before, describe, it } from 'node:test';
 import {
   ETCDCTL_TIMEOUTS,
   etcdLine,
+  freePort,
   liveSkipReason,
   MemberProcess,
   realTool,
@@ -169,6 +170,27 @@ describe('v2 discovery served by etcd-ts', { skip }, () => {
       rmSync(member.dataDir, { recursive: true, force: true });
       member.spawn();
       assert.equal(await refusal(member), 'discovery: found duplicate id');
+    });
+
+    it(`${kind}: a restart while no peer is reachable -> starts`, options, async () => {
+      const url = await tokenFor('2');
+      const peerUrl = `http://127.0.0.1:${await freePort()}`;
+      const body = new URLSearchParams({ value: `b=${peerUrl}` });
+      await fetch(`${url}/b`, { method: 'PUT', body });
+      const member = await launch(kind, 'a', `--discovery=${url}`);
+      const untilListing = () =>
+        until(
+          () => `the member lists its cluster:\n${member.log}`,
+          () =>
+            fetch(`${member.peerUrl}/members`).then(
+              async (response) => (await response.text()).includes(peerUrl),
+              () => false,
+            ),
+        );
+      await untilListing();
+      await member.kill();
+      member.spawn();
+      await untilListing();
     });
 
     it(`${kind}: a duplicate member name -> startup fails`, options, async () => {

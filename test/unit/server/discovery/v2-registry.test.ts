@@ -74,6 +74,22 @@ describe('V2Registry', () => {
     );
   });
 
+  it('the ID was listed before a failed attempt -> still DISCOVERY_ID_TAKEN', async () => {
+    const responses: Record<string, readonly [number, string]> = {
+      'GET /v2/keys/d/t?recursive=true': [
+        200,
+        `{"node":{"nodes":[${entry(OWN.id, OWN.peers, 1)}]}}`,
+      ],
+      [REGISTER]: [503, ''],
+    };
+    await withService(responses, async (registry) => {
+      await registry.members();
+      await assert.rejects(registry.register(OWN), { code: 'DISCOVERY_UNAVAILABLE' });
+      responses[REGISTER] = [412, EXISTS];
+      await assert.rejects(registry.register(OWN), { code: 'DISCOVERY_ID_TAKEN' });
+    });
+  });
+
   it('change() watches from the next index', async () => {
     await withService({}, async (registry, requests) => {
       await registry.change(5);
