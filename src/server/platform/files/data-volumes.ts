@@ -41,7 +41,7 @@ export class DataVolumes {
     const isMissing = (point: string): boolean => !mounted.includes(point);
     // Resolving the path of a mounted network share blocks for as long as its server is away.
     const configured = readMountPoints(this.#tables.configured).filter(isMissing).map(realPath);
-    return [...expected, ...this.#containingData(configured)].filter(isMissing);
+    return [...expected, ...this.#containingData(configured, mounted)].filter(isMissing);
   }
 
   rehearse(): void {
@@ -55,10 +55,19 @@ export class DataVolumes {
     return quarantine(this.#files, this.#directories);
   }
 
-  #containingData(points: readonly string[]): string[] {
-    const paths = [this.#wal, ...this.#directories].map((path) => `${realPath(path)}/`);
-    return [...new Set(points)].filter((point) => paths.some((one) => one.startsWith(`${point}/`)));
+  /** A point does not contain a directory that is on one of the `mounted` volumes below it. */
+  #containingData(points: readonly string[], mounted: readonly string[] = []): string[] {
+    const paths = [this.#wal, ...this.#directories].map(realPath);
+    const contains = (point: string, path: string): boolean =>
+      isWithin(path, point) &&
+      !mounted.some((volume) => isWithin(volume, point) && isWithin(path, volume));
+    return [...new Set(points)].filter((point) => paths.some((path) => contains(point, path)));
   }
+}
+
+/** Nothing is within `/`. */
+function isWithin(path: string, directory: string): boolean {
+  return `${path}/`.startsWith(`${directory}/`);
 }
 
 /** Returns an empty list if the table cannot be read. */

@@ -98,6 +98,16 @@ describe('keeping corrupt and diverged data', () => {
     assert.deepEqual(volumes.unmounted(['/no/my wal', '/gone']), ['/gone', '/no/data']);
   });
 
+  it('DataVolumes: a missing volume above a mounted one counts only for data outside that', (t) => {
+    const { root } = setUp(t);
+    const tables = { mounted: join(root, 'mounts'), configured: join(root, 'fstab') };
+    writeFileSync(tables.mounted, 'a / ext4\nc /no/etcd xfs\n');
+    writeFileSync(tables.configured, 'b /no xfs nofail\nc /no/etcd xfs\n');
+    const unmounted = (walDir: string) =>
+      new DataVolumes({ dataDir: '/no/etcd', walDir }, tables).unmounted([]);
+    assert.deepEqual([unmounted(''), unmounted('/no/wal')], [[], ['/no']]);
+  });
+
   it('DataVolumes: does not access a mounted volume, which may hang', (t) => {
     const { root } = setUp(t);
     const tables = { mounted: join(root, 'mounts'), configured: join(root, 'fstab') };
