@@ -68,13 +68,17 @@ export function cgroupPools(read: ReadText, ownBytes: number): MemoryPool[] {
  * A container in its own cgroup namespace cannot read the limit of its task or pod. But its page
  * cache reaches that limit first, and the kernel then reclaims from it directly, whereas a host that
  * is short of memory mostly uses kswapd. The container's peak is then all that it is known to be
- * allowed. The host's root has no `memory.peak`.
+ * allowed. The host's root has neither `memory.peak` nor `memory.current`.
+ *
+ * Before Linux 6.0, the two kinds of reclaim are counted together, and before 5.19 no peak is kept.
+ * Any reclaim then counts, and the current size stands for the peak. Both err towards a small cache.
  */
 function hiddenLimit(read: ReadText): number {
-  const peakBytes = lowest([ROOT], () => Number(read(`${ROOT}/memory.peak`)));
-  if (peakBytes === Infinity) return Infinity;
+  const peakBytes = Number(read(`${ROOT}/memory.peak`) || read(`${ROOT}/memory.current`));
+  if (!(peakBytes > 0)) return Infinity;
   const stat = read(`${ROOT}/memory.stat`);
-  return statSum(stat, 'pgscan_direct') > statSum(stat, 'pgscan_kswapd') ? peakBytes : Infinity;
+  const direct = statSum(stat, stat.includes('pgscan_direct') ? 'pgscan_direct' : 'pgscan');
+  return direct > statSum(stat, 'pgscan_kswapd') ? peakBytes : Infinity;
 }
 
 function statSum(stat: string, ...names: readonly string[]): number {

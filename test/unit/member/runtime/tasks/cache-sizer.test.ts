@@ -140,6 +140,16 @@ describe('the pools of cgroups', () => {
     assert.deepEqual(poolsOf({ ...container(6), '/sys/fs/cgroup/memory.peak': '' }), []);
   });
 
+  it('the same before Linux 5.19 -> its current size, after any reclaim', () => {
+    const container = (scanned: number) => ({
+      '/proc/self/cgroup': '0::/\n',
+      '/sys/fs/cgroup/memory.max': 'max\n',
+      '/sys/fs/cgroup/memory.current': '800\n',
+      '/sys/fs/cgroup/memory.stat': `anon 300\npgscan ${scanned}\n`,
+    });
+    assert.deepEqual([poolsOf(container(0)), poolsOf(container(1))], [[], [[800, 500]]]);
+  });
+
   it('v1 in a container -> also the limit of an ancestor that is not mounted', () => {
     const pools = poolsOf({
       '/proc/self/cgroup': '4:memory:/task/container\n',
