@@ -39,9 +39,12 @@ export class DataVolumes {
     const mounted = readMountPoints(this.#tables.mounted);
     if (mounted.length === 0) return [];
     const isMissing = (point: string): boolean => !mounted.includes(point);
+    const configured = readMountPoints(this.#tables.configured);
     // Resolving the path of a mounted network share blocks for as long as its server is away.
-    const configured = readMountPoints(this.#tables.configured).filter(isMissing).map(realPath);
-    return [...expected, ...this.#containingData(configured, mounted)].filter(isMissing);
+    const missing = configured.filter(isMissing).map(realPath);
+    // Other mounts need not be volumes: systemd binds a service's writable directories onto themselves.
+    const present = configured.filter((point) => !isMissing(point));
+    return [...expected, ...this.#containingData(missing, present)].filter(isMissing);
   }
 
   rehearse(): void {

@@ -106,6 +106,8 @@ describe('keeping corrupt and diverged data', () => {
     const unmounted = (walDir: string) =>
       new DataVolumes({ dataDir: '/no/etcd', walDir }, tables).unmounted([]);
     assert.deepEqual([unmounted(''), unmounted('/no/wal')], [[], ['/no']]);
+    writeFileSync(tables.configured, 'b /no xfs nofail\n');
+    assert.deepEqual(unmounted(''), ['/no'], 'a mount that fstab does not list');
   });
 
   it('DataVolumes: does not access a mounted volume, which may hang', (t) => {
