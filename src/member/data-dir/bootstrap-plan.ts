@@ -5,6 +5,7 @@
  */
 
 import { defined } from '../../base/assert.ts';
+import { CodedError } from '../../base/coded-error.ts';
 import { messageOf } from '../../base/error-text.ts';
 import { clusterId, memberId } from '../cluster/ids.ts';
 import { type ClusterMember, hexId } from '../cluster/member.ts';
@@ -26,12 +27,17 @@ import { firstResponse, type RemoteCluster } from './remote-cluster.ts';
 /** Timeout for fetching the member list from each peer of the cluster to join. */
 const JOIN_TIMEOUT_MS = 10_000;
 
+const ID_TAKEN_HINT =
+  'This member has registered before, but its data is not here. Do not delete its registration: ' +
+  'voting under its old ID could lose acknowledged writes. Attach its volume, or replace the member. ' +
+  'If the cluster has never started, start all members with a new discovery URL';
+
 export interface BootstrapPlan extends StorageIdentity {
   /** The initial members of a new cluster; undefined when joining an existing one. */
   readonly initialMembers: readonly ClusterMember[] | undefined;
   /** The other members, to connect to before the raft log lists any. */
   readonly others: readonly ClusterMember[];
-  /** The ID has not run before, since v2 discovery lets it register only once. */
+  /** The ID has not run before, since v2 discovery lets it register only once, unless its key is deleted. */
   readonly hasNewId?: boolean;
 }
 
@@ -107,7 +113,9 @@ export async function resolveInitialCluster(
   try {
     return discoveredCluster(await discover(discovery, own), name);
   } catch (error) {
-    throw startupError(`failed to join discovery cluster (${messageOf(error)})`, error);
+    const message = `failed to join discovery cluster (${messageOf(error)})`;
+    const isTaken = error instanceof CodedError && error.code === 'DISCOVERY_ID_TAKEN';
+    throw isTaken ? startRefused(message, ID_TAKEN_HINT) : startupError(message, error);
   }
 }
 

@@ -170,6 +170,7 @@ describe('v2 discovery served by etcd-ts', { skip }, () => {
       rmSync(member.dataDir, { recursive: true, force: true });
       member.spawn();
       assert.equal(await refusal(member), 'discovery: found duplicate id');
+      if (kind === 'etcd-ts') assert.match(member.log, /Do not delete its registration/);
     });
 
     it(`${kind}: a restart while no peer is reachable -> starts`, options, async () => {
