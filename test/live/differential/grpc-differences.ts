@@ -38,7 +38,8 @@ export function unseenDifferences(
 ): KnownGrpcDifference[] {
   const found = runs.flatMap((both) => differencesOf(both.etcd, both.ours));
   return KNOWN_GRPC.filter((known) => known.lines.includes(line)).filter(
-    (known) => !found.some((difference) => isCase(line, difference)(known)),
+    (known) =>
+      known.dependsOnPatch !== true && !found.some((difference) => isCase(line, difference)(known)),
   );
 }
 

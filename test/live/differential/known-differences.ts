@@ -65,6 +65,8 @@ export interface KnownGrpcDifference {
   /** The values; a pattern where they depend on the run. */
   readonly etcd: unknown;
   readonly ours: unknown;
+  /** Some releases of those lines do not show it. */
+  readonly dependsOnPatch?: boolean;
 }
 
 const SINCE_36 = 'Status says more since 3.6';
@@ -111,6 +113,15 @@ export const KNOWN_GRPC: readonly KnownGrpcDifference[] = [
     at: 'version',
     etcd: /^3\.[56]\.\d+$/,
     ours: '3.7.1',
+  },
+  {
+    why: 'another patch release',
+    lines: ['3.7'],
+    step: /^Maintenance\/Status /,
+    at: 'version',
+    etcd: /^3\.7\.\d+$/,
+    ours: '3.7.1',
+    dependsOnPatch: true,
   },
   {
     why: 'who it is',
