@@ -155,11 +155,14 @@ describe('watch responses of etcd and etcd-ts', { skip: liveSkipReason('etcd') }
       const slow = await Promise.all(
         [clients.etcd, clients.own, clients.proxyOfOwn].map((client) => Watch.open(client, keys)),
       );
-      for (const { stream } of slow) stream.pause();
       const count = Math.min(WRITES_MAX, Math.floor(WRITTEN_BYTES_MAX / valueBytes));
       const value = Buffer.alloc(valueBytes, 'v');
-      for (let at = 0; at < count; at++)
-        await onBoth('Put', { key: `${valueBytes}/${at % 4}`, value });
+      const put = (at: number) => onBoth('Put', { key: `${valueBytes}/${at % 4}`, value });
+      // The proxy confirms a watch before its member has it. Until then, events come in one batch.
+      await put(0);
+      await until('the first event', () => slow.every(({ messages }) => messages.length > 0));
+      for (const { stream } of slow) stream.pause();
+      for (let at = 1; at < count; at++) await put(at);
       const last = first + count - 1;
       await checkCatchUp({ ...keys, startRevision: first, prevKv: true }, last);
 

@@ -273,7 +273,10 @@ describe('errors without a leader', { skip: liveSkipReason('etcd') }, () => {
           const theirs = real?.ends.get(name);
           assert.ok(mine !== undefined && theirs !== undefined);
           if (agreement === 'in code') {
-            assert.equal(mine.what.split(' ')[0], theirs.what.split(' ')[0]);
+            // At the deadline, etcd 3.7 resets the stream. A busy client sees that before its own timer.
+            const isReset =
+              theirs.what === '1 Call cancelled' && theirs.ms > CLIENT_TIMEOUT_MS - 100;
+            assert.equal(mine.what.split(' ')[0], isReset ? '4' : theirs.what.split(' ')[0]);
           } else {
             assert.equal(mine.what, theirs.what);
           }
