@@ -121,6 +121,8 @@ export class ReceivedSnapshots {
       // Keep the existing snapshot: it may be in use, and has the same rows.
       const isNew = !(await this.isOnDisk(index));
       if (isNew) await keep();
+      // An earlier attempt may have renamed its file, and failed before the directory was synced.
+      else if (!this.has(index)) await this.#files.background.syncDirectory(this.#directory);
       this.#kept.add(index);
       return isNew;
     });

@@ -87,6 +87,18 @@ describe('save a snapshot', () => {
     assert.deepEqual(files.list(SNAP), [NAME]);
   });
 
+  it('a retry after a failed sync of the directory syncs it', async (t) => {
+    const files = machine();
+    const { mock } = t.mock.method(files.background, 'syncDirectory');
+    mock.mockImplementationOnce(() => Promise.reject(new TypeError('EIO')));
+    await assert.rejects(save(files), /EIO/);
+    await save(files);
+    assert.deepEqual(
+      mock.calls.map((call) => call.arguments),
+      [[SNAP], [SNAP]],
+    );
+  });
+
   it("an aborted transfer rejects with the stream's error, and leaves no file", async () => {
     const files = machine();
     const gone = new FileError('FILE_IO', { path: 'network', message: 'gone' });
