@@ -1,4 +1,10 @@
-/** The proxy's KV service: serves serializable ranges from a cache that writes invalidate. */
+/**
+ * The proxy's KV service: serves serializable ranges from a cache that writes invalidate.
+ *
+ * Reads are encoded again, as by etcd's proxy, which drops a `range_end` that is present but empty.
+ * etcd before 3.5.37 and 3.6.18 authorizes that as one key, and returns all later keys too. A write
+ * loses the field when the member proposes it.
+ */
 import { copyBytes, latin1 } from '../../base/bytes.ts';
 import { type Call, RpcError, type UnaryCall } from '../../grpc/index.ts';
 import { decoded, type ServiceEntry } from '../../member/api/decoded-request.ts';
@@ -51,13 +57,12 @@ export function kvService(ports: KvPorts): ServiceEntry[] {
 function serveRange(call: UnaryCall, lent: Uint8Array, ports: KvPorts): void {
   const { cache, counters, access } = ports;
   // A copy, since the request may wait for the check of its permission.
-  const bytes = copyBytes(lent);
-  const request = decoded(RangeRequest, bytes, 'unary');
+  const request = decoded(RangeRequest, copyBytes(lent), 'unary');
   if (request instanceof RpcError) return call.fail(request);
   const id = cacheKeyOf(call, request);
   const forward = (): void => {
     if (request.serializable) counters.misses++;
-    forwardRange(call, { id, request, bytes }, ports);
+    forwardRange(call, { id, request }, ports);
   };
   if (!request.serializable || cache.get(id) === undefined || ports.isLeased(request))
     return forward();
@@ -71,13 +76,13 @@ function serveRange(call: UnaryCall, lent: Uint8Array, ports: KvPorts): void {
 
 function forwardRange(
   call: UnaryCall,
-  { id, request, bytes }: { id: string; request: RangeRequest; bytes: Uint8Array },
+  { id, request }: { id: string; request: RangeRequest },
   { upstream, cache }: KvPorts,
 ): void {
   const { key, rangeEnd, revision } = request;
   const pending = cache.expect(id, keysOf(key, rangeEnd), revision);
   const options = optionsFor(call, true);
-  upstream.call(KVService.methods.Range.path, bytes, options).then(
+  upstream.call(KVService.methods.Range.path, RangeRequest.encode(request), options).then(
     (response) => {
       if (holdsV2Keys(request, response)) cache.abandon(pending);
       else cache.keep(pending, response, revisionOf(response));
@@ -115,7 +120,7 @@ function invalidatingMethod<Request, Response>(
   { path, request: codec }: MethodDescriptor<Request, Response>,
   { upstream, cache }: KvPorts,
   invalidate: (request: Request) => void,
-  isRead: (request: Request) => boolean = () => false,
+  isReadOnly: (request: Request) => boolean = () => false,
 ): ServiceEntry {
   const handler = (call: UnaryCall, bytes: Uint8Array): void => {
     const request = decoded(codec, bytes, 'unary');
@@ -124,7 +129,9 @@ function invalidatingMethod<Request, Response>(
       invalidate(request);
       if (response !== undefined) cache.noteChange(revisionOf(response));
     };
-    forwardUnary(call, bytes, { path, upstream, onResponse, isRead: isRead(request) });
+    const isRead = isReadOnly(request);
+    const forwarded = isRead ? codec.encode(request) : bytes;
+    forwardUnary(call, forwarded, { path, upstream, onResponse, isRead });
   };
   return [path, { kind: 'unary', handler }];
 }

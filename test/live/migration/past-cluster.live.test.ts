@@ -6,10 +6,12 @@ import { Bucket } from '../../../src/base/ports/backend.ts';
 import { utf8Bytes } from '../../../src/base/utf8.ts';
 import { memberJson } from '../../../src/member/cluster/member.ts';
 import { storedMembership } from '../../../src/member/cluster/stored-membership.ts';
+import { callBytes, grpcClient } from '../../support/clients/grpc-client.ts';
 import { changeRows } from '../../support/faults/altered-state.ts';
 import { page } from '../../support/learner-trial.ts';
 import { untilLogged } from '../../support/member-log.ts';
 import { type Host, launchAll, newHost, oldEtcdsSkipReason } from '../../support/past-cluster.ts';
+import { ProxyProcess } from '../../support/proxy/proxy-process.ts';
 import { until } from '../../support/until.ts';
 
 const ROOT = '--user=root:pw';
@@ -181,6 +183,33 @@ describe('clusters with a past', { skip: oldEtcdsSkipReason(), concurrency: 2 },
     await untilLogged(member, LENIENT);
     await a.ctl(ROOT, 'put', 'key', 'with two voters');
     assert.match(await own.ctl(ROOT, 'get', 'key'), /with two voters/);
+  });
+
+  it('an empty range_end, which etcd authorizes as one key -> the gRPC proxy returns only that key', async (t) => {
+    const a = await newHost(t, 'a');
+    await launchAll('3.5.16', [a]);
+    await a.ctl('put', 'a', 'permitted');
+    await a.ctl('put', 'b', 'forbidden');
+    const proxy = await ProxyProcess.start({ kind: 'etcd-ts', endpoints: [a.running.endpoint] });
+    t.after(() => proxy.dispose());
+    const valuesAt = async (endpoint: string, method: string, hex: string) => {
+      const client = grpcClient(endpoint);
+      t.after(() => client.close());
+      const response = await callBytes(
+        client,
+        `/etcdserverpb.KV/${method}`,
+        Buffer.from(hex, 'hex'),
+      );
+      return String(response).match(/permitted|forbidden/g);
+    };
+    const range = '0a01611200';
+    for (const [method, hex] of [
+      ['Range', range],
+      ['Txn', `12070a05${range}`],
+    ] as const) {
+      assert.deepEqual(await valuesAt(a.running.endpoint, method, hex), ['permitted', 'forbidden']);
+      assert.deepEqual(await valuesAt(proxy.endpoint, method, hex), ['permitted']);
+    }
   });
 
   it('COMPARE-I4: a voter lacks the last write of etcd -> outvoted, and auto-repair does not confirm it', async (t) => {
