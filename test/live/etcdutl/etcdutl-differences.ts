@@ -99,6 +99,12 @@ const DIFFERENT_IN_36: readonly KnownDifference[] = [
 
 const OURS: readonly KnownDifference[] = [
   {
+    why: 'another patch release',
+    line: /version/,
+    etcd: /^0\netcdutl version: 3\.7\.\d+\nAPI version: 3\.7\n$/,
+    ours: /^0\netcdutl version: 3\.7\.1\nAPI version: 3\.7\n$/,
+  },
+  {
     why: 'a member that is stopped can be saved, too',
     line: /^(help snapshot nope|snapshot|snapshot nope)$/,
     etcd: /^0\n.*\nAvailable Commands:\n {2}restore .*\n {2}status .*\n\n/s,
@@ -134,12 +140,13 @@ export function isKnownDifference(line: string, etcd: Outcome, ours: Outcome): b
   );
 }
 
+const ADDED_COMMAND =
+  /^ {2}(backup|bootstrap|check|clients|diff|downgrade|history|member|restore|undo|usage) .*\n/gm;
+
 /** Removes the commands that only `etcdutl-ts` has from the top-level help. */
 function withoutAddedCommands({ code, stdout, stderr }: Outcome): Outcome {
   const without = (text: string): string =>
-    text.includes('Usage:\n  etcdutl [command]\n')
-      ? text.replace(/^ {2}(backup|bootstrap|check|downgrade|member|restore|undo|usage) .*\n/gm, '')
-      : text;
+    text.includes('Usage:\n  etcdutl [command]\n') ? text.replace(ADDED_COMMAND, '') : text;
   return { code, stdout: without(stdout), stderr: without(stderr) };
 }
 
