@@ -27,7 +27,10 @@ export function afterReplay(remote: HttpRemoteCluster): RemoteCluster {
       ]);
       while (!isFinal && !found.members.every(hasPublished)) {
         await sleep(QUEUE_MS);
-        await remote.confirmApplied(peerURL, timeoutMs);
+        await remote.confirmApplied(peerURL, timeoutMs).catch(async (error: unknown) => {
+          // An overloaded peer always lags by over a second. A read waits longer, but needs a quorum.
+          if (!(await remote.servesRead([peerURL], timeoutMs))) throw error;
+        });
         const next = await remote.cluster(peerURL, timeoutMs);
         isFinal = isDeepStrictEqual(next, found);
         found = next;

@@ -57,7 +57,7 @@ describe('http remote cluster', () => {
     const ADDED = '{"id":2,"peerURLs":[]}';
 
     /** Serves `lists` in order. Resolves to the names in the result, and the requests that it took. */
-    async function ask(lists: string[], { own = 404, applied = 404 } = {}) {
+    async function ask(lists: string[], { own = 404, applied = 404, read = 500 } = {}) {
       const requests: string[] = [];
       const listener: RequestListener = (request, response) => {
         response.setHeader('X-Etcd-Cluster-ID', '1');
@@ -67,7 +67,7 @@ describe('http remote cluster', () => {
         } else if (request.url === '/leases/internal') {
           requests.push('wait');
           response.writeHead(applied).end();
-        } else response.writeHead(own).end();
+        } else response.writeHead(request.url === '/downgrade/enabled' ? read : own).end();
       };
       const { members } = await withServer(listener, (remote, url) =>
         afterReplay(remote).cluster(url, 1000),
@@ -83,6 +83,11 @@ describe('http remote cluster', () => {
     it('etcd -> the first list that applying its entries does not change', async () => {
       const lists = [NEW, `${RAN},${ADDED}`, `${RAN},${ADDED}`];
       assert.deepEqual(await ask(lists), [['a', ''], 'list wait list wait list']);
+    });
+
+    it('etcd is overloaded, but serves a linearizable read -> the list after that read', async () => {
+      const found = await ask([NEW, NEW], { applied: 408, read: 200 });
+      assert.deepEqual(found, [[''], 'list wait list']);
     });
 
     it('etcd is still applying -> no list', async () => {
