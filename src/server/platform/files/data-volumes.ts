@@ -39,9 +39,11 @@ export class DataVolumes {
     const mounted = readMountPoints(this.#tables.mounted);
     if (mounted.length === 0) return [];
     const isMissing = (point: string): boolean => !mounted.includes(point);
-    const configured = readMountPoints(this.#tables.configured);
     // Resolving the path of a mounted network share blocks for as long as its server is away.
-    const missing = configured.filter(isMissing).map(realPath);
+    const configured = readMountPoints(this.#tables.configured).map((point) =>
+      isMissing(point) ? realPath(point) : point,
+    );
+    const missing = configured.filter(isMissing);
     // Other mounts need not be volumes: systemd binds a service's writable directories onto themselves.
     const present = configured.filter((point) => !isMissing(point));
     return [...expected, ...this.#containingData(missing, present)].filter(isMissing);

@@ -110,6 +110,16 @@ describe('keeping corrupt and diverged data', () => {
     assert.deepEqual(unmounted(''), ['/no'], 'a mount that fstab does not list');
   });
 
+  it('DataVolumes: fstab may name the mounted volume through a symbolic link', (t) => {
+    const root = realpathSync(setUp(t).root);
+    const tables = { mounted: join(root, 'mounts'), configured: join(root, 'fstab') };
+    const dataDir = join(root, 'etcd');
+    symlinkSync(root, join(root, 'link'));
+    writeFileSync(tables.mounted, `a / ext4\nc ${dataDir} xfs\n`);
+    writeFileSync(tables.configured, `b ${root} xfs nofail\nc ${root}/link/etcd xfs\n`);
+    assert.deepEqual(new DataVolumes({ dataDir, walDir: '' }, tables).unmounted([]), []);
+  });
+
   it('DataVolumes: does not access a mounted volume, which may hang', (t) => {
     const { root } = setUp(t);
     const tables = { mounted: join(root, 'mounts'), configured: join(root, 'fstab') };
