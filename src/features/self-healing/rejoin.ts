@@ -323,7 +323,10 @@ export class Rejoin {
   #missingVolumes(expected: readonly string[]): string | undefined {
     const missing = [...new Set(this.#ports.disks.unmounted(expected))];
     if (missing.length === 0) return undefined;
-    return `no volume is mounted at ${missing.join(', ')}, where the data of this member belongs; mount one, or run etcdutl-ts member replace`;
+    const remedy = missing.every((point) => expected.includes(point))
+      ? 'run etcdutl-ts member replace'
+      : 'remove it from /etc/fstab if it is gone for good';
+    return `no volume is mounted at ${missing.join(', ')}, where the data of this member belongs; mount one, or ${remedy}`;
   }
 }
 

@@ -29,8 +29,8 @@ const JOIN_TIMEOUT_MS = 10_000;
 
 const ID_TAKEN_HINT =
   'This member has registered before, but its data is not here. Do not delete its registration: ' +
-  'voting under its old ID could lose acknowledged writes. Attach its volume, or replace the member. ' +
-  'If the cluster has never started, start all members with a new discovery URL';
+  'voting under its old ID could lose acknowledged writes. Attach its volume, or replace the member and start it without --discovery. ' +
+  'If the cluster has never had a leader, start all members with new data directories and a new discovery URL';
 
 export interface BootstrapPlan extends StorageIdentity {
   /** The initial members of a new cluster; undefined when joining an existing one. */

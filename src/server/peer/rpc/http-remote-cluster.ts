@@ -57,8 +57,8 @@ export class HttpRemoteCluster implements RemoteCluster {
   }
 
   /**
-   * Whether the peer serves a linearizable read in time. Every version of etcd and etcd-ts makes one
-   * for this path.
+   * Whether the peer serves a linearizable read in time. etcd-ts, and etcd since 3.5, make one for
+   * this path.
    */
   async servesRead(peerURLs: readonly string[], timeoutMs: number): Promise<boolean> {
     const get = (peerURL: string) => this.#get(peerURL, '/downgrade/enabled', timeoutMs);

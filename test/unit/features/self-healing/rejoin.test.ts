@@ -226,7 +226,7 @@ describe('Rejoin: an empty member with auto-rejoin', () => {
     const a = { mountPoints: { [hexId(OLD_ID)]: ['/mnt/etcd'] } };
     const late = await start({ a, b: {}, disks: { unmounted: (expected) => expected } });
     assert.deepEqual([late.outcome, late.rejoins], ['waits', 0]);
-    assert.match(late.log, /no volume is mounted at \/mnt\/etcd/);
+    assert.match(late.log, /no volume is mounted at \/mnt\/etcd.* member replace/);
     const error = new FileError('FILE_NO_PERMISSION', { path: '/data', message: 'denied' });
     const rehearse = (): void => {
       throw error;
@@ -237,8 +237,9 @@ describe('Rejoin: an empty member with auto-rejoin', () => {
 
   it('does not report itself as empty while a volume in fstab is unmounted', async () => {
     const disks = { unmounted: () => ['/mnt/etcd'] };
-    const { outcome, rejoin } = await start({ a: 'empty', b: 'empty', disks });
+    const { outcome, rejoin, log } = await start({ a: 'empty', b: 'empty', disks });
     assert.deepEqual([outcome, rejoin.report()], ['waits', undefined]);
+    assert.match(log, /remove it from \/etc\/fstab/);
   });
 });
 
