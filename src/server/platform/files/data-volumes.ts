@@ -1,5 +1,5 @@
 /** The directories of a member's data, and the volumes that they are stored on. */
-import { existsSync, readFileSync, realpathSync } from 'node:fs';
+import { readFileSync, readlinkSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import type { Config } from '../../../member/config/config.ts';
 import {
@@ -12,6 +12,8 @@ import { NodeFileSystem } from './node-file-system.ts';
 
 /** Mount tables in fstab format. */
 const TABLES = { mounted: '/proc/self/mounts', configured: '/etc/fstab' };
+/** Linux's limit on the symbolic links in one path. It ends a cycle. */
+const LINKS_MAX = 40;
 
 export class DataVolumes {
   readonly #files = new NodeFileSystem();
@@ -39,9 +41,8 @@ export class DataVolumes {
     const mounted = readMountPoints(this.#tables.mounted);
     if (mounted.length === 0) return [];
     const isMissing = (point: string): boolean => !mounted.includes(point);
-    // Resolving the path of a mounted network share blocks for as long as its server is away.
     const configured = readMountPoints(this.#tables.configured).map((point) =>
-      isMissing(point) ? realPath(point) : point,
+      realPath(point, mounted),
     );
     const missing = configured.filter(isMissing);
     // Other mounts need not be volumes: systemd binds a service's writable directories onto themselves.
@@ -62,7 +63,7 @@ export class DataVolumes {
 
   /** A point does not contain a directory that is on one of the `mounted` volumes below it. */
   #containingData(points: readonly string[], mounted: readonly string[] = []): string[] {
-    const paths = [this.#wal, ...this.#directories].map(realPath);
+    const paths = [this.#wal, ...this.#directories].map((path) => realPath(path, []));
     const contains = (point: string, path: string): boolean =>
       isWithin(path, point) &&
       !mounted.some((volume) => isWithin(volume, point) && isWithin(path, volume));
@@ -90,7 +91,18 @@ function readMountPoints(table: string): string[] {
   );
 }
 
-/** Resolves the symbolic links in the part of the path that exists. */
-function realPath(path: string): string {
-  return existsSync(path) ? realpathSync(path) : join(realPath(dirname(path)), basename(path));
+/**
+ * Resolves the symbolic links in the part of the path that exists. Unlike `realpathSync`, it does not
+ * access a `mounted` point, which blocks for as long as a network share's server is away.
+ */
+function realPath(path: string, mounted: readonly string[], links = 0): string {
+  if (path === dirname(path) || mounted.includes(path)) return path;
+  const parent = realPath(dirname(path), mounted, links);
+  const found = join(parent, basename(path));
+  if (mounted.includes(found) || links === LINKS_MAX) return found;
+  try {
+    return realPath(resolve(parent, readlinkSync(found)), mounted, links + 1);
+  } catch {
+    return found;
+  }
 }

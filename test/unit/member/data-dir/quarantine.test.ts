@@ -130,7 +130,22 @@ describe('keeping corrupt and diverged data', () => {
     writeFileSync(tables.configured, `nas:/x ${share} nfs\n`);
     writeFileSync(tables.mounted, 'a / ext4\n');
     assert.deepEqual(volumes.unmounted([]), [realpathSync(root)]);
-    writeFileSync(tables.mounted, `a / ext4\nnas:/x ${share} nfs\n`);
-    assert.deepEqual(volumes.unmounted([]), []);
+    symlinkSync('.', join(root, 'parent'));
+    symlinkSync('share', join(root, 'alias'));
+    writeFileSync(tables.mounted, `a / ext4\nnas:/x ${realpathSync(root)}/share nfs\n`);
+    for (const name of ['share', 'parent/share', 'alias']) {
+      writeFileSync(tables.configured, `nas:/x ${root}/${name} nfs\n`);
+      assert.deepEqual(volumes.unmounted([]), [], name);
+    }
+  });
+
+  it('DataVolumes: a cycle of symbolic links in fstab -> still finds a missing volume', (t) => {
+    const { root } = setUp(t);
+    const tables = { mounted: join(root, 'mounts'), configured: join(root, 'fstab') };
+    symlinkSync('cycle/below', join(root, 'cycle'));
+    writeFileSync(tables.mounted, 'a / ext4\n');
+    writeFileSync(tables.configured, `b ${root}/cycle xfs\nc /no xfs\n`);
+    const volumes = new DataVolumes({ dataDir: '/no/etcd', walDir: '' }, tables);
+    assert.deepEqual(volumes.unmounted([]), ['/no']);
   });
 });
