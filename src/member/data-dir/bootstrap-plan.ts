@@ -29,7 +29,8 @@ const JOIN_TIMEOUT_MS = 10_000;
 
 const ID_TAKEN_HINT =
   'This member has registered before, but its data is not here. Do not delete its registration: ' +
-  'voting under its old ID could lose acknowledged writes. Attach its volume, or replace the member and start it without --discovery. ' +
+  'voting under its old ID could lose acknowledged writes. Attach its volume, or run ' +
+  'etcdutl-ts member replace, and use the settings that it prints instead of --discovery. ' +
   'If the cluster has never had a leader, start all members with new data directories and a new discovery URL';
 
 export interface BootstrapPlan extends StorageIdentity {
