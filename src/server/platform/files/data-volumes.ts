@@ -1,6 +1,6 @@
 /** The directories of a member's data, and the volumes that they are stored on. */
 import { readFileSync, readlinkSync } from 'node:fs';
-import { basename, dirname, join, resolve } from 'node:path';
+import { basename, dirname, isAbsolute, join, resolve } from 'node:path';
 import type { Config } from '../../../member/config/config.ts';
 import {
   probeDirectory,
@@ -93,7 +93,7 @@ function readMountPoints(table: string): string[] {
 
 /**
  * Resolves the symbolic links in the part of the path that exists. Unlike `realpathSync`, it does not
- * access a `mounted` point, which blocks for as long as a network share's server is away.
+ * access a `mounted` point that ends the path, which blocks while a network share's server is away.
  */
 function realPath(path: string, mounted: readonly string[], links = 0): string {
   if (path === dirname(path) || mounted.includes(path)) return path;
@@ -101,7 +101,9 @@ function realPath(path: string, mounted: readonly string[], links = 0): string {
   const found = join(parent, basename(path));
   if (mounted.includes(found) || links === LINKS_MAX) return found;
   try {
-    return realPath(resolve(parent, readlinkSync(found)), mounted, links + 1);
+    const target = readlinkSync(found);
+    // Not `resolve`, which would apply `..` before the link in front of it.
+    return realPath(isAbsolute(target) ? target : `${parent}/${target}`, mounted, links + 1);
   } catch {
     return found;
   }

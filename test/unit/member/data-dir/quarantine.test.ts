@@ -139,6 +139,16 @@ describe('keeping corrupt and diverged data', () => {
     }
   });
 
+  it('DataVolumes: `..` in a link applies after the link in front of it', (t) => {
+    const root = realpathSync(setUp(t).root);
+    const tables = { mounted: join(root, 'mounts'), configured: join(root, 'fstab') };
+    symlinkSync('volume/a', join(root, 'first'));
+    symlinkSync('first/../etcd', join(root, 'second'));
+    writeFileSync(tables.mounted, `a / ext4\nb ${root}/volume xfs\n`);
+    const volumes = new DataVolumes({ dataDir: join(root, 'second'), walDir: '' }, tables);
+    assert.deepEqual(volumes.mountPoints, [`${root}/volume`]);
+  });
+
   it('DataVolumes: a cycle of symbolic links in fstab -> still finds a missing volume', (t) => {
     const { root } = setUp(t);
     const tables = { mounted: join(root, 'mounts'), configured: join(root, 'fstab') };
