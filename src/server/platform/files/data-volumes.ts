@@ -95,15 +95,16 @@ function readMountPoints(table: string): string[] {
  * Resolves the symbolic links in the part of the path that exists. Unlike `realpathSync`, it does not
  * access a `mounted` point that ends the path, which blocks while a network share's server is away.
  */
-function realPath(path: string, mounted: readonly string[], links = 0): string {
+function realPath(path: string, mounted: readonly string[], links = { left: LINKS_MAX }): string {
   if (path === dirname(path) || mounted.includes(path)) return path;
   const parent = realPath(dirname(path), mounted, links);
   const found = join(parent, basename(path));
-  if (mounted.includes(found) || links === LINKS_MAX) return found;
+  if (mounted.includes(found) || links.left === 0) return found;
   try {
     const target = readlinkSync(found);
+    links.left--;
     // Not `resolve`, which would apply `..` before the link in front of it.
-    return realPath(isAbsolute(target) ? target : `${parent}/${target}`, mounted, links + 1);
+    return realPath(isAbsolute(target) ? target : `${parent}/${target}`, mounted, links);
   } catch {
     return found;
   }

@@ -152,7 +152,7 @@ describe('keeping corrupt and diverged data', () => {
   it('DataVolumes: a cycle of symbolic links in fstab -> still finds a missing volume', (t) => {
     const { root } = setUp(t);
     const tables = { mounted: join(root, 'mounts'), configured: join(root, 'fstab') };
-    symlinkSync('cycle/below', join(root, 'cycle'));
+    symlinkSync('cycle/../cycle', join(root, 'cycle'));
     writeFileSync(tables.mounted, 'a / ext4\n');
     writeFileSync(tables.configured, `b ${root}/cycle xfs\nc /no xfs\n`);
     const volumes = new DataVolumes({ dataDir: '/no/etcd', walDir: '' }, tables);
