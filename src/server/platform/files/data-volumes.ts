@@ -15,6 +15,9 @@ const TABLES = { mounted: '/proc/self/mounts', configured: '/etc/fstab' };
 /** Linux's limit on the symbolic links in one path. It ends a cycle. */
 const LINKS_MAX = 40;
 
+/** Returns a symbolic link's target, or `undefined` to take the path as it is. */
+type ReadLink = (path: string) => string | undefined;
+
 export class DataVolumes {
   readonly #files = new NodeFileSystem();
   readonly #directories: readonly string[];
@@ -41,9 +44,7 @@ export class DataVolumes {
     const mounted = readMountPoints(this.#tables.mounted);
     if (mounted.length === 0) return [];
     const isMissing = (point: string): boolean => !mounted.includes(point);
-    const configured = readMountPoints(this.#tables.configured).map((point) =>
-      realPath(point, mounted),
-    );
+    const configured = this.#configured(mounted);
     const missing = configured.filter(isMissing);
     // Other mounts need not be volumes: systemd binds a service's writable directories onto themselves.
     const present = configured.filter((point) => !isMissing(point));
@@ -61,9 +62,29 @@ export class DataVolumes {
     return quarantine(this.#files, this.#directories);
   }
 
+  /**
+   * The mount points in fstab. Links are read only on the volumes that the data's own paths cross.
+   * Any other may be a network share, whose access blocks while its server is away.
+   */
+  #configured(mounted: readonly string[]): string[] {
+    const crossed = new Set<string>();
+    this.#realPaths((path) => {
+      crossed.add(path);
+      return linkTarget(path);
+    });
+    const others = mounted.filter((point) => !crossed.has(point));
+    const readLink: ReadLink = (path) =>
+      others.some((point) => isWithin(path, point)) ? undefined : linkTarget(path);
+    return readMountPoints(this.#tables.configured).map((point) => realPath(point, readLink));
+  }
+
+  #realPaths(readLink: ReadLink): string[] {
+    return [this.#wal, ...this.#directories].map((path) => realPath(path, readLink));
+  }
+
   /** A point does not contain a directory that is on one of the `mounted` volumes below it. */
   #containingData(points: readonly string[], mounted: readonly string[] = []): string[] {
-    const paths = [this.#wal, ...this.#directories].map((path) => realPath(path, []));
+    const paths = this.#realPaths(linkTarget);
     const contains = (point: string, path: string): boolean =>
       isWithin(path, point) &&
       !mounted.some((volume) => isWithin(volume, point) && isWithin(path, volume));
@@ -91,21 +112,22 @@ function readMountPoints(table: string): string[] {
   );
 }
 
-/**
- * Resolves the symbolic links in the part of the path that exists. Unlike `realpathSync`, it does not
- * access a `mounted` point that ends the path, which blocks while a network share's server is away.
- */
-function realPath(path: string, mounted: readonly string[], links = { left: LINKS_MAX }): string {
-  if (path === dirname(path) || mounted.includes(path)) return path;
-  const parent = realPath(dirname(path), mounted, links);
-  const found = join(parent, basename(path));
-  if (mounted.includes(found) || links.left === 0) return found;
+function linkTarget(path: string): string | undefined {
   try {
-    const target = readlinkSync(found);
-    links.left--;
-    // Not `resolve`, which would apply `..` before the link in front of it.
-    return realPath(isAbsolute(target) ? target : `${parent}/${target}`, mounted, links);
+    return readlinkSync(path);
   } catch {
-    return found;
+    return undefined;
   }
+}
+
+/** Resolves symbolic links. Unlike `realpathSync`, it lets the caller choose what is accessed. */
+function realPath(path: string, readLink: ReadLink, links = { left: LINKS_MAX }): string {
+  if (path === dirname(path)) return path;
+  const parent = realPath(dirname(path), readLink, links);
+  const found = join(parent, basename(path));
+  const target = links.left === 0 ? undefined : readLink(found);
+  if (target === undefined) return found;
+  links.left--;
+  // Not `resolve`, which would apply `..` before the link in front of it.
+  return realPath(isAbsolute(target) ? target : `${parent}/${target}`, readLink, links);
 }

@@ -139,6 +139,22 @@ describe('keeping corrupt and diverged data', () => {
     }
   });
 
+  it('DataVolumes: reads a link below a mount point only if the path to the data crosses it', (t) => {
+    const root = realpathSync(setUp(t).root);
+    const tables = { mounted: join(root, 'mounts'), configured: join(root, 'fstab') };
+    mkdirSync(join(root, 'share'));
+    symlinkSync('../volume', join(root, 'share/sub'));
+    symlinkSync('share/sub', join(root, 'into'));
+    writeFileSync(tables.mounted, `a / ext4\nnas:/x ${root}/share nfs\n`);
+    const unmounted = (path: string) =>
+      new DataVolumes({ dataDir: join(root, path, 'etcd'), walDir: '' }, tables).unmounted([]);
+    for (const name of ['share/sub', 'into']) {
+      writeFileSync(tables.configured, `b ${root}/${name} xfs\n`);
+      assert.deepEqual(unmounted('volume'), [], name);
+      assert.deepEqual(unmounted('into'), [`${root}/volume`], name);
+    }
+  });
+
   it('DataVolumes: `..` in a link applies after the link in front of it', (t) => {
     const root = realpathSync(setUp(t).root);
     const tables = { mounted: join(root, 'mounts'), configured: join(root, 'fstab') };
