@@ -1,6 +1,6 @@
 /** The directories of a member's data, and the volumes that they are stored on. */
 import { readFileSync, readlinkSync } from 'node:fs';
-import { basename, dirname, isAbsolute, join, resolve } from 'node:path';
+import { join, parse, resolve, sep } from 'node:path';
 import type { Config } from '../../../member/config/config.ts';
 import {
   probeDirectory,
@@ -14,6 +14,13 @@ import { NodeFileSystem } from './node-file-system.ts';
 const TABLES = { mounted: '/proc/self/mounts', configured: '/etc/fstab' };
 /** Linux's limit on the symbolic links in one path. It ends a cycle. */
 const LINKS_MAX = 40;
+/** The types of file system that depend on no server or daemon. */
+const LOCAL_TYPES = /^(ext[234]|xfs|btrfs|zfs|f2fs|bcachefs|erofs|squashfs|overlay|tmpfs)$/;
+
+interface Mount {
+  readonly point: string;
+  readonly type: string;
+}
 
 /** Returns a symbolic link's target, or `undefined` to take the path as it is. */
 type ReadLink = (path: string) => string | undefined;
@@ -33,7 +40,7 @@ export class DataVolumes {
 
   /** The mount points that contain the data directories, except `/`. */
   get mountPoints(): readonly string[] {
-    return this.#containingData(readMountPoints(this.#tables.mounted));
+    return this.#containingData(readMounts(this.#tables.mounted).map(({ point }) => point));
   }
 
   hasWal(): boolean {
@@ -41,9 +48,9 @@ export class DataVolumes {
   }
 
   unmounted(expected: readonly string[]): readonly string[] {
-    const mounted = readMountPoints(this.#tables.mounted);
+    const mounted = readMounts(this.#tables.mounted);
     if (mounted.length === 0) return [];
-    const isMissing = (point: string): boolean => !mounted.includes(point);
+    const isMissing = (point: string): boolean => !mounted.some((one) => one.point === point);
     const configured = this.#configured(mounted);
     const missing = configured.filter(isMissing);
     // Other mounts need not be volumes: systemd binds a service's writable directories onto themselves.
@@ -63,19 +70,21 @@ export class DataVolumes {
   }
 
   /**
-   * The mount points in fstab. Links are read only on the volumes that the data's own paths cross.
-   * Any other may be a network share, whose access blocks while its server is away.
+   * The mount points in fstab. An access to a network share blocks while its server is away, so
+   * links are read only on local volumes, and on those that the data's own paths cross.
    */
-  #configured(mounted: readonly string[]): string[] {
+  #configured(mounted: readonly Mount[]): string[] {
     const crossed = new Set<string>();
     this.#realPaths((path) => {
       crossed.add(path);
       return linkTarget(path);
     });
-    const others = mounted.filter((point) => !crossed.has(point));
+    const shares = mounted.filter(
+      ({ point, type }) => !LOCAL_TYPES.test(type) && !crossed.has(point),
+    );
     const readLink: ReadLink = (path) =>
-      others.some((point) => isWithin(path, point)) ? undefined : linkTarget(path);
-    return readMountPoints(this.#tables.configured).map((point) => realPath(point, readLink));
+      shares.some(({ point }) => isWithin(path, point)) ? undefined : linkTarget(path);
+    return readMounts(this.#tables.configured).map(({ point }) => realPath(point, readLink));
   }
 
   #realPaths(readLink: ReadLink): string[] {
@@ -98,18 +107,20 @@ function isWithin(path: string, directory: string): boolean {
 }
 
 /** Returns an empty list if the table cannot be read. */
-function readMountPoints(table: string): string[] {
+function readMounts(table: string): Mount[] {
   let text = '';
   try {
     text = readFileSync(table, 'utf8');
   } catch {
     return [];
   }
-  return [...text.matchAll(/^[ \t]*[^#\s]\S*[ \t]+(\/\S*)/gm)].map(([, point = '']) =>
-    resolve(
+  const rows = text.matchAll(/^[ \t]*[^#\s]\S*[ \t]+(\/\S*)[ \t]*(\S*)/gm);
+  return [...rows].map(([, point = '', type = '']) => ({
+    point: resolve(
       point.replace(/\\([0-7]{3})/g, (_, code: string) => String.fromCharCode(parseInt(code, 8))),
     ),
-  );
+    type,
+  }));
 }
 
 function linkTarget(path: string): string | undefined {
@@ -120,14 +131,27 @@ function linkTarget(path: string): string | undefined {
   }
 }
 
-/** Resolves symbolic links. Unlike `realpathSync`, it lets the caller choose what is accessed. */
-function realPath(path: string, readLink: ReadLink, links = { left: LINKS_MAX }): string {
-  if (path === dirname(path)) return path;
-  const parent = realPath(dirname(path), readLink, links);
-  const found = join(parent, basename(path));
-  const target = links.left === 0 ? undefined : readLink(found);
-  if (target === undefined) return found;
-  links.left--;
-  // Not `resolve`, which would apply `..` before the link in front of it.
-  return realPath(isAbsolute(target) ? target : `${parent}/${target}`, readLink, links);
+/**
+ * Resolves the symbolic links in an absolute path, or returns it unchanged if they form a cycle.
+ * Unlike `realpathSync`, it lets the caller choose what is accessed.
+ */
+function realPath(path: string, readLink: ReadLink): string {
+  let real = '';
+  const names: string[] = [];
+  // A target is not normalized, which would apply `..` before the link in front of it.
+  const follow = (target: string): void => {
+    const { root } = parse(target);
+    real = resolve(real, root);
+    names.unshift(...target.slice(root.length).split(sep));
+  };
+  follow(path);
+  let links = 0;
+  for (let name = names.shift(); name !== undefined; name = names.shift()) {
+    const next = join(real, name);
+    const target = readLink(next);
+    if (target === undefined) real = next;
+    else if (++links > LINKS_MAX) return path;
+    else follow(target);
+  }
+  return real;
 }

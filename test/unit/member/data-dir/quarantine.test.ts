@@ -139,7 +139,7 @@ describe('keeping corrupt and diverged data', () => {
     }
   });
 
-  it('DataVolumes: reads a link below a mount point only if the path to the data crosses it', (t) => {
+  it('DataVolumes: reads a link on a network share only if the path to the data crosses it', (t) => {
     const root = realpathSync(setUp(t).root);
     const tables = { mounted: join(root, 'mounts'), configured: join(root, 'fstab') };
     mkdirSync(join(root, 'share'));
@@ -155,6 +155,28 @@ describe('keeping corrupt and diverged data', () => {
     }
   });
 
+  it('DataVolumes: reads a link on a local volume that the data does not use', (t) => {
+    const root = realpathSync(setUp(t).root);
+    const tables = { mounted: join(root, 'mounts'), configured: join(root, 'fstab') };
+    mkdirSync(join(root, 'var'));
+    symlinkSync('../data', join(root, 'var/etcd'));
+    writeFileSync(tables.mounted, `a / ext4 rw 0 0\nb ${root}/var xfs rw 0 0\n`);
+    writeFileSync(tables.configured, `c ${root}/var/etcd xfs\n`);
+    const volumes = new DataVolumes({ dataDir: join(root, 'data'), walDir: '' }, tables);
+    assert.deepEqual(volumes.unmounted([]), [`${root}/data`]);
+  });
+
+  it('DataVolumes: follows member/wal to its volume through as many links as Linux does', (t) => {
+    const root = realpathSync(setUp(t).root);
+    const tables = { mounted: join(root, 'mounts'), configured: join(root, 'fstab') };
+    mkdirSync(join(root, 'member'));
+    symlinkSync('../1', join(root, 'member/wal'));
+    for (let link = 1; link < 40; link++) symlinkSync(`${link + 1}`, join(root, `${link}`));
+    writeFileSync(tables.mounted, `a / ext4\nb ${root}/40 xfs\n`);
+    const volumes = new DataVolumes({ dataDir: root, walDir: '' }, tables);
+    assert.deepEqual(volumes.mountPoints, [`${root}/40`]);
+  });
+
   it('DataVolumes: `..` in a link applies after the link in front of it', (t) => {
     const root = realpathSync(setUp(t).root);
     const tables = { mounted: join(root, 'mounts'), configured: join(root, 'fstab') };
@@ -168,7 +190,7 @@ describe('keeping corrupt and diverged data', () => {
   it('DataVolumes: a cycle of symbolic links in fstab -> still finds a missing volume', (t) => {
     const { root } = setUp(t);
     const tables = { mounted: join(root, 'mounts'), configured: join(root, 'fstab') };
-    symlinkSync('cycle/../cycle', join(root, 'cycle'));
+    symlinkSync(`cycle/../cycle${'/a'.repeat(400)}`, join(root, 'cycle'));
     writeFileSync(tables.mounted, 'a / ext4\n');
     writeFileSync(tables.configured, `b ${root}/cycle xfs\nc /no xfs\n`);
     const volumes = new DataVolumes({ dataDir: '/no/etcd', walDir: '' }, tables);
