@@ -317,7 +317,8 @@ describe('other console workflows', () => {
       await v.open(`keys/${TEA}`);
       await v.logIn('checkout');
       await v.press('Edit');
-      await v.role('textbox', 'Value').press('Control+End');
+      // A value with carriage returns is read-only until the editor has loaded.
+      await v.page.locator('.editor [contenteditable=true]').press('Control+End');
       await v.page.keyboard.type('c\n');
       await member.api('auth/user/changepw', { name: 'checkout', password: 'new' });
       await v.logIn('checkout', 'new');
