@@ -14,8 +14,8 @@ import { NodeFileSystem } from './node-file-system.ts';
 const TABLES = { mounted: '/proc/self/mounts', configured: '/etc/fstab' };
 /** Linux's limit on the symbolic links in one path. It ends a cycle. */
 const LINKS_MAX = 40;
-/** The types of file system that depend on no server or daemon. */
-const LOCAL_TYPES = /^(ext[234]|xfs|btrfs|zfs|f2fs|bcachefs|erofs|squashfs|overlay|tmpfs)$/;
+/** The types of file system that depend on no server or daemon. An overlay's layers may. */
+const LOCAL_TYPES = /^(ext[234]|xfs|btrfs|zfs|f2fs|bcachefs|erofs|squashfs|tmpfs)$/;
 
 interface Mount {
   readonly point: string;
@@ -79,7 +79,9 @@ export class DataVolumes {
       crossed.add(path);
       return linkTarget(path);
     });
-    const shares = mounted.filter(
+    // The last mount at a point covers the earlier ones, such as its autofs trigger.
+    const visible = new Map(mounted.map((mount) => [mount.point, mount]));
+    const shares = [...visible.values()].filter(
       ({ point, type }) => !LOCAL_TYPES.test(type) && !crossed.has(point),
     );
     const readLink: ReadLink = (path) =>

@@ -160,10 +160,17 @@ describe('keeping corrupt and diverged data', () => {
     const tables = { mounted: join(root, 'mounts'), configured: join(root, 'fstab') };
     mkdirSync(join(root, 'var'));
     symlinkSync('../data', join(root, 'var/etcd'));
-    writeFileSync(tables.mounted, `a / ext4 rw 0 0\nb ${root}/var xfs rw 0 0\n`);
     writeFileSync(tables.configured, `c ${root}/var/etcd xfs\n`);
     const volumes = new DataVolumes({ dataDir: join(root, 'data'), walDir: '' }, tables);
-    assert.deepEqual(volumes.unmounted([]), [`${root}/data`]);
+    const unmounted = (stack: string) => {
+      const rows = stack.split(' ').map((type) => `b ${root}/var ${type} rw 0 0\n`);
+      writeFileSync(tables.mounted, `a / ext4 rw 0 0\n${rows.join('')}`);
+      return volumes.unmounted([]);
+    };
+    for (const stack of ['ext4', 'xfs', 'btrfs', 'zfs', 'tmpfs', 'autofs xfs'])
+      assert.deepEqual(unmounted(stack), [`${root}/data`], stack);
+    for (const stack of ['autofs', 'overlay', 'xfs nfs4'])
+      assert.deepEqual(unmounted(stack), [], stack);
   });
 
   it('DataVolumes: follows member/wal to its volume through as many links as Linux does', (t) => {
