@@ -17,8 +17,8 @@ import type { MemberAccess } from './welcome.ts';
 export interface RunningServer {
   /** Rejects on a fatal error. */
   readonly failed: Promise<never>;
-  /** Logs that clients are served. */
-  announce?(): void;
+  /** Logs that clients are served. It is called once a signal causes a graceful shutdown. */
+  announce(): void;
   /** How clients connect to the member; undefined for a proxy. */
   readonly access?: MemberAccess;
   /** Applies a reloaded configuration; undefined for a proxy. */
@@ -72,7 +72,7 @@ export async function runDaemon(
   // Install the signal handlers before announcing readiness: a signal may follow immediately, and
   // must cause a graceful shutdown.
   const ending = serve(host, { ...daemon, server }, logger);
-  server.announce?.();
+  server.announce();
   void notifyReady(host, logger);
   if (daemon.welcome !== undefined && server.access !== undefined) {
     host.printError(daemon.welcome(server.access));

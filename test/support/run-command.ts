@@ -35,6 +35,14 @@ export function recordingHost(argv: readonly string[]): {
 /** Runs a command of `etcd-ts` that is no member. */
 export async function runCommand(...argv: string[]): Promise<Outcome> {
   const { host, out, err } = recordingHost(argv);
-  const ending = await runEtcd(host, () => assert.fail('no member is asked for'));
+  let unguarded = '';
+  const stopSignal: CommandHost['stopSignal'] = () => {
+    unguarded = err();
+    return host.stopSignal();
+  };
+  const ending = await runEtcd({ ...host, stopSignal }, () =>
+    assert.fail('no member is asked for'),
+  );
+  assert.doesNotMatch(unguarded, /ready to proxy|started gRPC/, 'ready before it handles signals');
   return { ending, out: out(), err: err() };
 }

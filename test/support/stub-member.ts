@@ -18,6 +18,6 @@ const ending = await runEtcd(processHost(), (_, logger) => {
   setImmediate(() => logger.info('serving'));
   const stop = (): Promise<void> =>
     behaviour === 'hang' ? new Promise(() => logger.info('stopping')) : Promise.resolve();
-  return Promise.resolve({ failed: new Promise<never>(() => {}), stop });
+  return Promise.resolve({ announce: () => undefined, failed: new Promise<never>(() => {}), stop });
 });
 exitProcess(ending);

@@ -35,6 +35,7 @@ interface ProxyConnections {
 export class ProxyServer {
   /** Rejects on a fatal error, after which the process must exit. */
   readonly failed: Promise<never>;
+  readonly announce: () => void;
   readonly #ports: ListeningPorts;
   readonly #cluster: ClusterLink;
   readonly #proxy: Proxy;
@@ -78,7 +79,7 @@ export class ProxyServer {
     const scope = { ...TIME, gzip: nodeGzip, counters, onHandlerError };
     this.#grpc = new GrpcServer(this.#proxy.table, config.cluster, scope);
     port.serve({ grpc: this.#grpc, http: httpServer(onCleanPaths(this.#httpHandler(counters))) });
-    logger.info('started gRPC proxy', { addresses: port.addresses });
+    this.announce = () => logger.info('started gRPC proxy', { addresses: port.addresses });
     this.#proxy.start();
   }
 

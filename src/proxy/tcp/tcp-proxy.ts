@@ -67,8 +67,6 @@ export class TcpProxy {
       await proxy.stop();
       throw error;
     }
-    const endpoints = options.targets.map(({ host, port }) => hostAndPort(host, port));
-    ports.logger.info('ready to proxy client requests', { endpoints });
     return proxy;
   }
 
@@ -81,6 +79,11 @@ export class TcpProxy {
 
   get address(): ReturnType<Server['address']> {
     return this.#listener?.address() ?? null;
+  }
+
+  announce(): void {
+    const endpoints = this.#options.targets.map(({ host, port }) => hostAndPort(host, port));
+    this.#logger.info('ready to proxy client requests', { endpoints });
   }
 
   /** Stops listening and destroys all connections. */

@@ -10,7 +10,7 @@ import { discoverMembers } from '../../server/discovery/discover.ts';
 import { MetricsPage } from '../../server/metrics-page/metrics-page.ts';
 import { processSeries, runtimeSeries } from '../../server/metrics-page/process-series.ts';
 import { httpServer } from '../../server/net/http-server.ts';
-import { ListeningPorts } from '../../server/net/listening-ports.ts';
+import { type ListeningPort, ListeningPorts } from '../../server/net/listening-ports.ts';
 import { PeerTls } from '../../server/net/tls/peer-tls.ts';
 import { ServerTls } from '../../server/net/tls/server-tls.ts';
 import { HttpRemoteCluster } from '../../server/peer/rpc/http-remote-cluster.ts';
@@ -40,6 +40,7 @@ export class V2ProxyServer {
   readonly #endpoints: Endpoints;
   /** Rejects every gRPC call, so that v3 clients do not hang: only HTTP/1 is forwarded. */
   readonly #grpc: GrpcServer;
+  #port: ListeningPort | undefined;
   #agents: PeerAgents | undefined;
   #members: MemberList | undefined;
 
@@ -77,6 +78,10 @@ export class V2ProxyServer {
     });
   }
 
+  announce(): void {
+    this.#logger.info('ready to proxy client requests', { addresses: this.#port?.addresses });
+  }
+
   /** Closes the listeners and aborts in-flight requests, since watches might never complete. */
   async stop(): Promise<void> {
     this.#members?.stop();
@@ -92,16 +97,15 @@ export class V2ProxyServer {
     logger.info('v2 API proxy starting', { proxy: v2Proxy.mode });
     const tls = clientTls && (await ServerTls.open(clientTls, logger));
     const points = listenPoints([...listenClientUrls, ...listenClientHttpUrls], []);
-    const port = await this.#ports.open({ points, tls });
+    this.#port = await this.#ports.open({ points, tls });
     const peerDialer = await PeerTls.open(peerTls, logger);
     this.#agents = new PeerAgents(await memberTls(tls, peerDialer, logger), {
       keepAlive: true,
       maxFreeSockets: IDLE_CONNECTIONS,
     });
     this.#members = await this.#memberList(peerDialer, names);
-    port.serve({ grpc: this.#grpc, http: httpServer(this.#handler(this.#agents)) });
+    this.#port.serve({ grpc: this.#grpc, http: httpServer(this.#handler(this.#agents)) });
     this.#members.start();
-    logger.info('ready to proxy client requests', { addresses: port.addresses });
   }
 
   async #memberList(tls: PeerTls, names: NameResolver): Promise<MemberList> {

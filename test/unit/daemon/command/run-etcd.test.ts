@@ -57,7 +57,13 @@ const unexpected: StartServer = () => assert.fail('the server must not start');
 function stubServer(server: Partial<RunningServer>): StartServer {
   // Like `Attempt`, mark `failed` as handled: it may reject before anything awaits it.
   server.failed?.catch(() => undefined);
-  return () => Promise.resolve({ failed: NEVER, stop: () => Promise.resolve(), ...server });
+  return () =>
+    Promise.resolve({
+      announce: () => undefined,
+      failed: NEVER,
+      stop: () => Promise.resolve(),
+      ...server,
+    });
 }
 
 describe('run-etcd: without starting a server', () => {
