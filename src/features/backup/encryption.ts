@@ -14,13 +14,17 @@ type Stream = ReadableStream<Uint8Array>;
 const HARDWARE_RECIPIENT = /^age1tag(?:pq)?1/;
 
 /**
- * Rejects with BACKUP_REJECTED if a recipient is not an age public key, or if a restore could
- * decrypt for none of them. The error gives a position, never the text, which may be a private key
- * passed by mistake.
+ * Rejects with BACKUP_REJECTED if a recipient is not an age public key, if age cannot encrypt to
+ * them together, or if a restore could decrypt for none of them. The error gives a position, never
+ * the text, which may be a private key passed by mistake.
  */
 export async function checkRecipients(recipients: readonly string[]): Promise<void> {
   if (recipients.length === 0) return;
-  await encrypterFor(recipients);
+  const encrypter = await encrypterFor(recipients);
+  // Only an encryption checks the set as a whole, such as for post-quantum keys beside classic ones.
+  await encrypter.encrypt('').catch((error: unknown) => {
+    throw new BackupError('BACKUP_REJECTED', `--backup-age-recipients: ${messageOf(error)}`);
+  });
   if (recipients.every((recipient) => HARDWARE_RECIPIENT.test(recipient)))
     throw new BackupError(
       'BACKUP_REJECTED',

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { generateIdentity, identityToRecipient } from 'age-encryption';
+import { generateHybridIdentity, generateIdentity, identityToRecipient } from 'age-encryption';
 import { concatBytes, fromLatin1, latin1 } from '../../../../src/base/bytes.ts';
 import { timeOf } from '../../../../src/etcdutl/commands/restore-target.ts';
 import { BackupError } from '../../../../src/features/backup/backup-error.ts';
@@ -35,6 +35,8 @@ import {
 } from '../../../support/backup-fixtures.ts';
 import { withRestored } from '../../../support/restored.ts';
 import { written } from '../../../support/server/requests.ts';
+
+const CLASSIC_RECIPIENT = 'age1k8k5ydj6swfr97n6remkjta3jfnkdzn905k4xzj6wuwhljzpqvuq5aztsp';
 
 describe('backups: histories', () => {
   it('BACKUP-I1: a crash before a write is archived -> the next series includes it', async () => {
@@ -402,7 +404,16 @@ describe('backups: content', () => {
   it('a hardware key, which no restore can use -> accepted only alongside a native key', async () => {
     const hardware = 'age1tag1qd43050juykyy3lchnnw2caygre8wqmasyk7kvaq7jsnj3wcnrpfvt5hxye';
     await assert.rejects(checkRecipients([hardware]), /cannot decrypt with hardware keys/);
-    await checkRecipients([hardware, await identityToRecipient(await generateIdentity())]);
+    await checkRecipients([hardware, CLASSIC_RECIPIENT]);
+  });
+
+  it('a post-quantum key beside a classic one, with which every upload would fail -> rejected', async () => {
+    const postQuantum = await identityToRecipient(await generateHybridIdentity());
+    await checkRecipients([postQuantum]);
+    await assert.rejects(checkRecipients([postQuantum, CLASSIC_RECIPIENT]), {
+      code: 'BACKUP_REJECTED',
+      message: /^--backup-age-recipients: .*mix post-quantum and classic/,
+    });
   });
 
   it('the buffer of unarchived entries is bounded', () => {
