@@ -3,6 +3,7 @@
  * round robin: each sends its headers, at most one DATA frame, and END_STREAM if it is finished.
  */
 import { assert } from '../base/assert.ts';
+import { concatBytes } from '../base/bytes.ts';
 import {
   FRAME_HEADER_BYTES,
   FRAME_PAYLOAD_BYTES_MAX,
@@ -201,7 +202,9 @@ export class SendQueue {
 
   /** Writes a block that takes several frames, or the first one after the peer's table shrank. */
   #writeLongBlock(streamId: number, block: Uint8Array, endStream: number, out: OutputSlab): void {
-    const rest = this.#needsTableSizeUpdate ? Uint8Array.of(TABLE_SIZE_ZERO, ...block) : block;
+    const rest = this.#needsTableSizeUpdate
+      ? concatBytes([Uint8Array.of(TABLE_SIZE_ZERO), block])
+      : block;
     this.#needsTableSizeUpdate = false;
     for (let start = 0; start === 0 || start < rest.length; start += FRAME_PAYLOAD_BYTES_MAX) {
       const part = rest.subarray(start, start + FRAME_PAYLOAD_BYTES_MAX);

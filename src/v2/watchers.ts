@@ -59,14 +59,15 @@ export class Watchers {
   /** The watches that may match the event: those on its path, an ancestor or a descendant. */
   #candidatesFor(event: TreeEvent): Watch[] {
     const { path, isDirectory } = event.node;
-    const watches: Watch[] = [];
+    const groups: Iterable<Watch>[] = [];
     for (let at = path; ; at = parentOf(at)) {
       // A watch on a directory does not see its hidden descendants.
-      if (at === path || !isHiddenIn(path, at)) watches.push(...(this.#byPath.get(at) ?? []));
+      if (at === path || !isHiddenIn(path, at)) groups.push(this.#byPath.get(at) ?? []);
       if (at === ROOT) break;
     }
-    if (!isDirectory) return watches;
-    for (const [at, atPath] of this.#byPath) if (isBelow(at, path)) watches.push(...atPath);
-    return watches;
+    if (isDirectory)
+      for (const [at, atPath] of this.#byPath) if (isBelow(at, path)) groups.push(atPath);
+    // `push(...group)` would overflow the stack with many watches on one path.
+    return groups.flatMap((group) => [...group]);
   }
 }

@@ -57,6 +57,9 @@ export async function clientOptions({
   const tls = { shown, trustedCaFile, serverName: '', verifiesServer: true };
   // As for etcdctl, this asks for TLS at endpoints without a scheme.
   const wantsTls = readBoolean(environment['ETCDCTL_INSECURE_TRANSPORT'] ?? '') === false;
+  for (const name of ['dial-timeout', 'command-timeout'])
+    if (flags.ms(name) < 0)
+      throw new CommandError(`--${name} must not be negative`, ExitCode.badArguments);
   return {
     endpoints: splitList(text('endpoints')),
     tls: wantsTls || trustedCaFile + certFile !== '' ? await clientDialTls(tls, logger) : undefined,

@@ -1,11 +1,12 @@
 import { createInterface } from 'node:readline';
-import { setTimeout as delay, setImmediate as nextTurn } from 'node:timers/promises';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { isatty } from 'node:tty';
+import { sleep } from '../../member/runtime/tasks/async-calls.ts';
 import { dnsResolver } from '../../server/platform/dns/dns-resolver.ts';
 import { linuxFileLocks } from '../../server/platform/files/linux-file-locks.ts';
 import { NodeFileSystem } from '../../server/platform/files/node-file-system.ts';
 import { WalLock } from '../../server/platform/files/wal-lock.ts';
-import { realClock } from '../../server/platform/real-ports.ts';
+import { realClock, realScheduler } from '../../server/platform/real-ports.ts';
 import { sha256InThread } from '../../server/platform/workers/digest-thread.ts';
 import type { OfflinePorts } from '../offline/ports.ts';
 
@@ -29,7 +30,7 @@ export function processPorts(): OfflinePorts {
       return PackedBackend.open(directory, mode);
     },
     yieldTurn: () => nextTurn(),
-    pause: (ms) => delay(ms),
+    pause: (ms) => sleep(realScheduler, ms),
     confirm: isatty(0) && isatty(2) ? confirm : undefined,
     sha256InThread,
     names: dnsResolver,

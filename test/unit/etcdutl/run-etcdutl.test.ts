@@ -276,6 +276,8 @@ describe('run etcdutl: commands', () => {
       'URL scheme must be http, https, unix, or unixs: zzz',
     ],
     ['hashkv x', 1, 'stat x: no such file or directory'],
+    ['history k --command-timeout=-1s', 128, '--command-timeout must not be negative'],
+    ['clients --dial-timeout=-1s', 128, '--dial-timeout must not be negative'],
     [
       'defrag --data-dir=',
       1,

@@ -26,6 +26,17 @@ describe('watchers', () => {
     ]);
   });
 
+  it('200,000 watches on one path all see the deletion of its directory', () => {
+    const tree = new StoredTree();
+    tree.write(setting('/dir/file'));
+    let events = 0;
+    for (let count = 0; count < 200_000; count++)
+      tree.replica.watch({ since: 0, path: '/dir/file', isRecursive: false, tell: () => events++ });
+    tree.write(setting('/dir/file'));
+    tree.write(deletion('/dir', { isRecursive: true }));
+    assert.equal(events, 400_000);
+  });
+
   it('a directory watch sees descendants only if it is recursive', () => {
     const writes = [setting('/dir/sub/a'), setting('/dirt')];
     assert.deepEqual(eventsFor({ path: '/dir', isRecursive: true }, ...writes), ['set /dir/sub/a']);

@@ -115,7 +115,8 @@ function lastUpTo(
 ): number | undefined {
   let [low, high] = [first - 1, last];
   while (low < high) {
-    const middle = Math.ceil((low + high) / 2);
+    // The sum of two revisions can exceed 2^53, where it is rounded.
+    const middle = low + Math.ceil((high - low) / 2);
     if ((ring[middle % ring.length] as number) <= timeMs) low = middle;
     else high = middle - 1;
   }

@@ -150,8 +150,10 @@ export class KeyMethods {
     { key, revision: newest }: HistoryRequest,
     { identity }: ConsoleCaller,
   ): Promise<HistoryResponse> {
+    if (newest < 0)
+      throw new RpcError('InvalidArgument', 'the revision must be positive, or 0 for the newest');
     const versions: KeyVersion[] = [];
-    for (let bytes = 0, upTo = newest > 0 ? newest : Infinity; ;) {
+    for (let bytes = 0, upTo = newest || Infinity; ;) {
       const { store, auth, cluster, v2Protection } = this.#readableMember;
       const denial = auth.keyAccess(identity).readDenial({ key, rangeEnd: EMPTY_BYTES });
       if (denial !== undefined) throw denial;
@@ -180,9 +182,10 @@ export class KeyMethods {
     const { browser, currentRevision, compactRevision } = this.#member.store;
     let found = 0;
     for (let low = Math.max(revision + 1, compactRevision), high = currentRevision; low <= high;) {
-      const middle = Math.floor((low + high) / 2);
-      const change = browser.changeAt(key, middle) ?? 0;
-      if (change > revision) [found, high] = [change, change - 1];
+      // The sum of two revisions can exceed 2^53, where it is rounded.
+      const middle = low + Math.floor((high - low) / 2);
+      const change = browser.changeAt(key, middle);
+      if (change !== undefined && change > revision) [found, high] = [change, change - 1];
       else low = middle + 1;
     }
     return found;

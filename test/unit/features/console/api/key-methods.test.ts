@@ -119,6 +119,42 @@ describe("the console's view of keys", () => {
     assert.deepEqual(await history(11), ['v11', 'v9']);
   });
 
+  it('history rejects a negative revision, and takes one in the future as the newest', async () => {
+    const sim = new SimMember(1);
+    await sim.start();
+    await written(sim, 'k', 'v');
+    const methods = consoleMethods(
+      new Callers({ trustsCommonNames: false }, sim.member),
+      assert.ifError,
+    );
+    const table = new Map(new KeyMethods(sim.member, new ChangeNotes()).entries(methods));
+    const history = (revision: number): FakeUnaryCall => {
+      const call = new FakeUnaryCall();
+      const request = HistoryRequest.encode({ key: fromLatin1('k'), revision });
+      unaryHandler(table, '/etcdts.Console/History')(call, request);
+      return call;
+    };
+    for (const revision of [-1, -2, Number.MIN_SAFE_INTEGER]) {
+      const call = history(revision);
+      await sim.until(() => call.isOver);
+      assert.equal(call.failure?.code, 'InvalidArgument');
+    }
+    const future = await answered(sim, history(Number.MAX_SAFE_INTEGER), HistoryResponse);
+    assert.deepEqual([future.versions.length, future.newer], [1, 0]);
+    assert.equal((await answered(sim, history(1), HistoryResponse)).newer, 2);
+  });
+
+  it('ChangeNotes finds revisions whose sum exceeds 2^53', () => {
+    const notes = new ChangeNotes();
+    const put = { id: 0n, kind: 'put', identity: NOBODY } as never;
+    const times = [1, 2, 3, 4, 5, 6, 7, 8];
+    for (const ms of times) notes.note(2 ** 52 + ms, put, ms);
+    assert.deepEqual(
+      times.map((ms) => notes.revisionAt(ms) - 2 ** 52),
+      times,
+    );
+  });
+
   it('ChangeNotes keeps NOTES_MAX consecutive revisions, and older time marks', () => {
     const notes = new ChangeNotes();
     const put = { id: 0n, kind: 'put', identity: NOBODY } as never;
