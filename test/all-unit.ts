@@ -3,9 +3,12 @@
  * `--test` starts files in alphabetical order, and this one, the longest, must come first.
  * `--quick` leaves out {@link SLOW} and `--shard i/n` runs every nth file; see `unit-quick.ts`.
  */
+
+import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
-import { beforeEach, it } from 'node:test';
+import { afterEach, beforeEach, it } from 'node:test';
 import { parseArgs } from 'node:util';
+import { containedErrors } from '../src/server/platform/logging/contained-errors.ts';
 
 /**
  * Tests that take seconds, since they fill a disk or a limit, crash at every step, or start
@@ -45,6 +48,13 @@ const watchdog = setTimeout(() => {
 beforeEach(({ name }) => {
   running = name;
   watchdog.refresh();
+});
+
+// For the tests that use the real logger. The fake ones fail the test themselves.
+afterEach(() => {
+  const found = Object.entries(containedErrors).filter(([, count]) => count > 0);
+  Object.assign(containedErrors, Object.fromEntries(found.map(([scope]) => [scope, 0])));
+  assert.deepEqual(found, [], 'no error may have been contained');
 });
 
 const { values } = parseArgs({

@@ -30,7 +30,7 @@ export function etcdTsTransport(): Transport {
       keepaliveTimeoutMs: 20_000,
       pingMinIntervalMs: 5000,
     },
-    clocks,
+    { ...clocks, onError: console.error },
   );
   return {
     serve(connection) {

@@ -1,14 +1,14 @@
 /**
  * Assertions that stay enabled in production.
  *
- * Assert only what a bug in etcd-ts could violate: on failure the member must crash and recover
- * from its WAL. For failures that a user, a disk or a peer can cause, use {@link CodedError}.
+ * Assert only what a bug in etcd-ts could violate. Where it fails decides whether the member exits
+ * (docs/failures.md). For failures that a user, a disk or a peer can cause, use {@link CodedError}.
  *
  * A message states the requirement, so that it cannot be mistaken for what has happened: "the heap
  * must not be empty", or a formula such as "commit <= last".
  */
 
-/** Thrown when an internal invariant is broken. Never caught, except to log and exit. */
+/** Thrown when an internal invariant is broken. */
 export class InvariantError extends Error {
   override readonly name = 'InvariantError';
 }

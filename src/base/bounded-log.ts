@@ -4,7 +4,7 @@
  * with the highest weight is logged, with a count of the others.
  */
 import type { Clock } from './ports/clock.ts';
-import type { LogFields, Logger } from './ports/logger.ts';
+import type { ErrorScope, LineLevel, LogFields, Logger } from './ports/logger.ts';
 import type { Scheduler, Timer } from './ports/scheduler.ts';
 
 /** The default limit of lines per message and second. */
@@ -18,7 +18,7 @@ export interface BoundedLogPorts {
   readonly scheduler: Pick<Scheduler, 'after'>;
 }
 
-type RepeatedLevel = Exclude<keyof Logger, 'fatal'>;
+type RepeatedLevel = Exclude<LineLevel, 'fatal'>;
 
 /** A log line that may be suppressed. */
 export interface RepeatedLine {
@@ -69,6 +69,11 @@ export class BoundedLog implements Logger {
   fatal(message: string, fields?: LogFields): void {
     this.flush();
     this.#logger.fatal(message, fields);
+  }
+
+  /** Not rate-limited here: each error must be counted. */
+  contained(scope: ErrorScope, error: unknown, fields?: LogFields): void {
+    this.#logger.contained(scope, error, fields);
   }
 
   /** Logs the line, or suppresses it if `message` has reached its limit for this period. */

@@ -1,5 +1,8 @@
 /** Extracts the text of a caught error, for a log line, a response or another error. */
 import { InvariantError } from './assert.ts';
+import type { ErrorScope, Logger } from './ports/logger.ts';
+
+const BUGS = [InvariantError, TypeError, RangeError, ReferenceError, SyntaxError, URIError];
 
 /**
  * The message of any thrown value. For an AggregateError without a message, which Node throws when
@@ -11,11 +14,20 @@ export function messageOf(error: unknown): string {
   return error.errors.map(messageOf).join('; ');
 }
 
+/** A failed assertion, or one of the errors that JavaScript and Node.js throw at a faulty caller. */
+export function isBug(error: unknown): boolean {
+  return BUGS.some((type) => error instanceof type);
+}
+
 /**
- * Like {@link messageOf}, but rethrows an {@link InvariantError}, so that a bug is not reported as
- * an ordinary failure.
+ * The text of a failure that its caller recovers from. A bug is also reported as a contained error,
+ * so that it does not pass for an ordinary failure.
  */
-export function reasonOf(error: unknown): string {
-  if (error instanceof InvariantError) throw error;
+export function reasonOf(
+  error: unknown,
+  logger: Pick<Logger, 'contained'>,
+  scope: ErrorScope,
+): string {
+  if (isBug(error)) logger.contained(scope, error);
   return messageOf(error);
 }

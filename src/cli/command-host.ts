@@ -41,8 +41,8 @@ export interface CommandHost {
   readonly notify: ((state: ServiceState) => Promise<Notified>) | undefined;
   /** Sets up garbage collection for the gRPC proxy. Only a program that owns its process has it. */
   readonly limitProxyMemory?: (plan: MemoryPlan) => void;
-  /** Calls `report` on an uncaught exception, then exits the process. */
-  readonly onCrash: (report: (error: unknown) => void) => void;
+  /** Calls `handle` on an uncaught exception or rejection. The process exits unless it is contained. */
+  readonly onUncaught: (handle: (error: unknown) => 'contained' | 'fatal') => void;
 }
 
 /** Exit code of a Go program that panics. */
@@ -69,10 +69,9 @@ export function processHost(): CommandHost {
     onHangup: (listener) => process.on('SIGHUP', listener),
     sleep: (ms) => delay(ms),
     notify,
-    onCrash: (report) => {
+    onUncaught: (handle) => {
       process.on('uncaughtException', (error) => {
-        report(error);
-        process.exit(CRASH_CODE);
+        if (handle(error) === 'fatal') process.exit(CRASH_CODE);
       });
     },
   };

@@ -3,6 +3,7 @@
  * process must exit.
  */
 
+import { isBackendFailure } from '../base/ports/backend.ts';
 import type { LogFields } from '../base/ports/logger.ts';
 import { ServerError } from '../member/cluster/server-error.ts';
 import type { LogLevel } from '../member/config/log-options.ts';
@@ -59,7 +60,7 @@ export async function runDaemon(
   logger: NamedLogger,
   daemon: DaemonOptions,
 ): Promise<Ending> {
-  host.onCrash((error) => logger.fatal('the member crashed', failureFields(error)));
+  host.onUncaught((error) => handleUncaught(error, logger));
   logger.info('Running: ', { args: withoutPasswords(host.argv) });
   let server: RunningServer;
   try {
@@ -78,6 +79,19 @@ export async function runDaemon(
     host.printError(daemon.welcome(server.access));
   }
   return ending;
+}
+
+/**
+ * The last catch, for the timers, events and promises that have none of their own. The code that changes
+ * the replicated state catches its own errors, or throws them as a backend failure (docs/failures.md).
+ */
+function handleUncaught(error: unknown, logger: NamedLogger): 'contained' | 'fatal' {
+  if (isBackendFailure(error)) {
+    logger.fatal('the member crashed', failureFields(error));
+    return 'fatal';
+  }
+  logger.contained('uncaught', error);
+  return 'contained';
 }
 
 /** Sends `READY=1` to systemd. A failure is only logged. */

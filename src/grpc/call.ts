@@ -49,6 +49,8 @@ export interface Call {
   fail(failure: RpcFailure): void;
   /** Like `fail`, but for use from outside the handler, which sees the call as cancelled. */
   abort(failure: RpcFailure): void;
+  /** Aborts the call with Internal because of a bug, and reports `error`. */
+  handleError(error: unknown): void;
   /**
    * Sends the next part of a message that is not in memory as a whole (see `SpooledSender`). The
    * first part starts with the gRPC prefix, and nothing else may be sent before the last part.

@@ -210,9 +210,8 @@ export abstract class ServedCall implements Call, Expiring, EndedCall {
     this.#request.from.meter?.moved(message.length, undefined);
   }
 
-  /** Handles an exception that escaped the handler or one of its listeners. */
   handleError(error: unknown): void {
-    this.fail(INTERNAL_FAILURE);
+    this.abort(INTERNAL_FAILURE);
     this.scope.server.onHandlerError(error, this.scope.path);
   }
 

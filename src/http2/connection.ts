@@ -5,6 +5,7 @@
 
 import { assert } from '../base/assert.ts';
 import { EMPTY_BYTES } from '../base/bytes.ts';
+import { guarded } from '../base/guarded.ts';
 import { runningMsSince } from '../base/running-time.ts';
 import type { ByteSink } from './byte-sink.ts';
 import { CONTROL_BYTES_MAX, CONTROL_BYTES_PER_STREAM, ControlQueue } from './control-queue.ts';
@@ -130,14 +131,18 @@ export class Http2Connection implements Flushable {
 
   /** Call when the socket has closed. Cancels all streams. */
   onSinkClosed(): void {
-    this.#close();
+    guarded(() => this.#close(), this.#fail);
   }
 
   /** Writes queued frames, as far as flow control and the sink's backpressure allow. */
   flush(): void {
     this.#isFlushScheduled = false;
-    if (!this.isClosed && this.#isSinkWritable) this.#write();
-    this.#table.sendQueue.unpin();
+    try {
+      if (!this.isClosed && this.#isSinkWritable) this.#write();
+      this.#table.sendQueue.unpin();
+    } catch (error) {
+      this.#fail(error);
+    }
   }
 
   #write(): void {
@@ -164,6 +169,10 @@ export class Http2Connection implements Flushable {
 
   /** To be called about every second; `nowMs` is the clock's monotonic time. */
   tick(nowMs: number): void {
+    guarded(() => this.#tick(nowMs), this.#fail);
+  }
+
+  #tick(nowMs: number): void {
     const { clock } = this.#shared;
     if (this.isClosed) {
       if (runningMsSince(clock, this.#closedAtMs) >= LINGER_MS_MAX) this.#sink.destroy();
@@ -228,10 +237,10 @@ export class Http2Connection implements Flushable {
     try {
       const at = this.#reader.read(bytes, this.#turn);
       if (at < bytes.length && !this.isClosed) this.#readLater(bytes.subarray(at));
+      this.#afterInput();
     } catch (error) {
-      this.#onReadError(error);
+      guarded(() => this.#onReadError(error), this.#fail);
     }
-    this.#afterInput();
   }
 
   /** Defers `rest` to the next event loop turn, since even a small input can be expensive. */
@@ -255,6 +264,15 @@ export class Http2Connection implements Flushable {
     else if (error instanceof HpackError) this.abort(ErrorCode.COMPRESSION_ERROR, error.message);
     else throw error;
   }
+
+  /** Handles a bug. The state of the connection is unknown, so nothing more is sent. */
+  readonly #fail = (error: unknown): void => {
+    const { slab, onError } = this.#shared;
+    slab.discard();
+    this.#sink.destroy();
+    onError(error);
+    guarded(() => this.#close(), onError);
+  };
 
   get #isControlQueueFull(): boolean {
     return this.#control.size > CONTROL_BYTES_MAX + CONTROL_BYTES_PER_STREAM * this.#table.sizeMax;

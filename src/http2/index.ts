@@ -6,7 +6,7 @@ export { FRAME_HEADER_BYTES, FrameType, readU31, writeFrameHeader } from './fram
 export { MemoryBudget } from './memory-budget.ts';
 export { READ_TURN_MS_MAX, ReadTurn } from './read-turn.ts';
 export { HEADER_LIST_BYTES_MAX } from './settings.ts';
-export { type Http2Options, Http2Shared } from './shared.ts';
+export { type Http2Options, type Http2Ports, Http2Shared } from './shared.ts';
 export {
   type Http2Stream,
   type RequestField,

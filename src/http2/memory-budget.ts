@@ -82,6 +82,11 @@ export class MemoryBudget {
     this.#cells[at] = (this.#cells[at] as number) + bytes;
   }
 
+  /** Releases all that a thread had added. It must have exited. */
+  releaseThread(thread: number): void {
+    this.#cells.fill(0, thread * STRIDE, (thread + 1) * STRIDE);
+  }
+
   #sum(cell: number): number {
     let bytes = 0;
     for (let at = cell; at < THREADS * STRIDE; at += STRIDE) bytes += this.#cells[at] as number;

@@ -81,6 +81,12 @@ export class OutputSlab {
     this.#sink = undefined;
   }
 
+  /** Drops the open region, if any, whose frames an exception has left incomplete. */
+  discard(): void {
+    this.#fill = this.#start;
+    this.#sink = undefined;
+  }
+
   #writeToSink(): void {
     assert(this.#sink !== undefined, 'output slab: a region must be open');
     const start = this.#start;

@@ -14,10 +14,18 @@ export interface Http2Options extends KeepaliveOptions {
   readonly pingMinIntervalMs: number;
 }
 
+export interface Http2Ports {
+  readonly clock: Clock;
+  readonly scheduler: Pick<Scheduler, 'defer'>;
+  /** Receives an exception that has destroyed its connection. The other connections go on. */
+  readonly onError: (error: unknown) => void;
+}
+
 export class Http2Shared {
   readonly options: Http2Options;
   readonly clock: Clock;
   readonly scheduler: Pick<Scheduler, 'defer'>;
+  readonly onError: Http2Ports['onError'];
   readonly flusher: TurnFlusher;
   readonly held: MemoryBudget;
   readonly slab: OutputSlab = new OutputSlab();
@@ -27,15 +35,12 @@ export class Http2Shared {
   /** The connections whose input is deferred to the next turn. */
   deferredReads = 0;
 
-  constructor(
-    options: Http2Options,
-    ports: { readonly clock: Clock; readonly scheduler: Pick<Scheduler, 'defer'> },
-    held: MemoryBudget = new MemoryBudget(),
-  ) {
+  constructor(options: Http2Options, ports: Http2Ports, held: MemoryBudget = new MemoryBudget()) {
     this.held = held;
     this.options = options;
     this.clock = ports.clock;
     this.scheduler = ports.scheduler;
+    this.onError = ports.onError;
     this.flusher = new TurnFlusher(ports.scheduler);
     this.streamsMax = Math.min(options.maxConcurrentStreams, STREAMS_MAX);
     this.settings = settingsPayload([

@@ -34,6 +34,7 @@ export {
   STORE_OPTIONS_DEFAULT,
   type StoreOptions,
 } from './store-ports.ts';
+export { leavesStoreIntact } from './store-work.ts';
 export { holdsForRow, readsRow } from './txn/compare.ts';
 export { delimited, encodeResponse, responseBytes } from './txn/long-responses.ts';
 export { type NamedKeys, readsPrevious } from './txn/previous-values.ts';

@@ -26,7 +26,7 @@ export interface StorePorts {
   compactionPause(): Promise<void>;
   /** Called when a compaction begins to wait for disk space, and when it resumes. */
   readonly onCompactionStall?: ((isStalled: boolean) => void) | undefined;
-  /** A background job failed on the disk: the member must stop. */
+  /** The disk has failed, or there is a bug, outside apply: the member must stop. */
   fatal(error: unknown): void;
   /** Times compactions, since the store has no clock. */
   readonly compactionObserver: CompactionObserver;

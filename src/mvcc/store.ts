@@ -4,8 +4,8 @@
  * time, each at one revision. Unless a write `isAwaited` by a client of this member, its response
  * omits range results and previous values.
  *
- * An invalid request returns an {@link MvccError}. Only a disk failure (BackendError) or a bug
- * throws or rejects, and either is fatal to the member.
+ * An invalid request returns an {@link MvccError}. Only a disk failure or a bug throws or rejects, and
+ * either is fatal. Apply reports that for a write; other work reports it itself (`StoreWork`).
  */
 import { assert } from '../base/assert.ts';
 import { EMPTY_BYTES } from '../base/bytes.ts';
@@ -50,6 +50,7 @@ import { SliceRunner } from './slice-runner.ts';
 import { SLICE_BYTES_MAX } from './slice-size.ts';
 import { StoreCounters } from './store-counters.ts';
 import type { StoreOptions, StorePorts, StoreTask } from './store-ports.ts';
+import { StoreWork } from './store-work.ts';
 import { StoredValues } from './stored-values.ts';
 import { type NamedKeys, PreviousValues } from './txn/previous-values.ts';
 import { SlicedTxn } from './txn/sliced-txn.ts';
@@ -77,8 +78,10 @@ export class Store implements History {
   readonly #defragmenter: Defragmenter;
   readonly #pauses: Pauses;
   readonly #sliceKeysMax: number;
-  /** Background reads in progress, other than ranges and hashes. */
-  readonly #reads = new Set<Promise<unknown>>();
+  /** A store that is closed has been replaced, or its member has halted: its failures do no harm. */
+  readonly #work = new StoreWork((error) =>
+    this.#isClosed ? undefined : this.#ports.fatal(error),
+  );
   readonly #restoredBytes: number;
   #shared: SharedRowsWriter | undefined;
   #isClosed = false;
@@ -186,7 +189,9 @@ export class Store implements History {
     if (error !== undefined) return error;
     const revision = request.revision > 0 ? request.revision : current;
     const spool = this.ranges.spoolFor(caller);
-    return this.ranges.read({ request, revision, current, part, caller, spool });
+    return this.#work.run(() =>
+      this.ranges.read({ request, revision, current, part, caller, spool }),
+    );
   }
 
   /**
@@ -205,7 +210,9 @@ export class Store implements History {
     }
     const revision = oldestRevision(request, this.#revisions);
     const reading = { revision, caller, spool: this.ranges.spoolFor(caller) };
-    return this.ranges.serve(reading, () => new TxnScan(this.#executor, request, reading));
+    return this.#work.run(() =>
+      this.ranges.serve(reading, () => new TxnScan(this.#executor, request, reading)),
+    );
   }
 
   /** Keeps `rows` in sync with this store from now on, for other threads to read. */
@@ -240,18 +247,20 @@ export class Store implements History {
     const slot = index.find(key);
     const row = slot !== NO_SLOT && index.isLive(slot) ? values.view(slot) : EMPTY_BYTES;
     if (row === undefined) return;
-    this.#shared?.set(key, row);
-    this.#shared?.commit(this.#revisions.current);
+    this.#work.run(() => {
+      this.#shared?.set(key, row);
+      this.#shared?.commit(this.#revisions.current);
+    });
   }
 
   /** See {@link PreviousValues.prefetch}. Rejects with BackendError. */
   prefetch(keys: Iterable<NamedKeys>): Promise<void> | undefined {
-    return this.#track(this.#previous.prefetch(keys));
+    return this.#work.track(this.#previous.prefetch(keys));
   }
 
   /** To be awaited between the steps of a write, which otherwise block. Rejects with BackendError. */
   fetchWanted(): Promise<unknown> | undefined {
-    return this.#track(this.#values.fetchWanted());
+    return this.#work.track(this.#values.fetchWanted());
   }
 
   /** Whether a range, a write or a watcher waits for values from the disk. */
@@ -346,12 +355,12 @@ export class Store implements History {
    * background. Returns MVCC_COMPACTED and MVCC_FUTURE_REVISION as a range does.
    */
   hashKv(revision: Revision, caller?: Caller): Promise<OrMvccError<StoreHash>> {
-    return this.#hashes.atRevision(revision, caller);
+    return this.#work.run(() => this.#hashes.atRevision(revision, caller));
   }
 
   /** Like {@link hashKv}, but never uses a stored compaction hash, which a restart would lose. */
   scanHashKv(revision: Revision): Promise<OrMvccError<StoreHash>> {
-    return this.#hashes.byScan(revision);
+    return this.#work.run(() => this.#hashes.byScan(revision));
   }
 
   /** The hashes of the most recent finished compactions, by ascending revision. */
@@ -361,14 +370,14 @@ export class Store implements History {
 
   /** The hash of all replicated state, in the background. Applied writes are flushed before. */
   hashState(caller?: Caller): Promise<OrMvccError<number>> {
-    return this.#hashes.ofState(caller);
+    return this.#work.run(() => this.#hashes.ofState(caller));
   }
 
   /**
    * Reclaims the disk space of removed rows while the store keeps serving. See `Defragmenter.run`.
    */
   defragment(): Promise<void> {
-    return this.#defragmenter.run();
+    return this.#work.run(() => this.#defragmenter.run());
   }
 
   /** Visits the usage of keys, and delays no compaction (USAGE-I3). False if closed or cancelled first. */
@@ -422,16 +431,7 @@ export class Store implements History {
     visit?: (row: BackendRow) => void,
   ): Promise<VerifiedRows | undefined> {
     if (this.#isClosed) throw new BackendError('BACKEND_CLOSED', 'the store is closing');
-    return this.#track(verifyRows(this.#ports.backend, from, last, visit));
-  }
-
-  /** Makes {@link close} wait for `read`, if that is a promise. */
-  #track<T>(read: T): T {
-    if (!(read instanceof Promise)) return read;
-    const forget = (): boolean => this.#reads.delete(read);
-    this.#reads.add(read);
-    read.then(forget, forget);
-    return read;
+    return this.#work.track(verifyRows(this.#ports.backend, from, last, visit));
   }
 
   /** Memory usage by component. */
@@ -460,14 +460,14 @@ export class Store implements History {
   }
 
   changes(from: Revision, to: Revision, bytesMax: number, sub = 0): ReturnType<History['changes']> {
-    return this.#track(this.#history.changes({ main: from, sub }, to, bytesMax));
+    return this.#work.runTracked(() => this.#history.changes({ main: from, sub }, to, bytesMax));
   }
 
   valuesAt(
     lookups: readonly ValueLookup[],
     bytesMax: number = Infinity,
   ): ReturnType<History['valuesAt']> {
-    return this.#track(this.#history.valuesAt(lookups, bytesMax));
+    return this.#work.runTracked(() => this.#history.valuesAt(lookups, bytesMax));
   }
 
   yieldTurn(): Promise<void> {
@@ -486,7 +486,7 @@ export class Store implements History {
       this.ranges.ended(),
       this.#hashes.close(),
       this.#defragmenter.close(),
-      Promise.allSettled(this.#reads),
+      this.#work.settled(),
     ]);
   }
 

@@ -1,6 +1,6 @@
 /** The rows of the matrix in which the member stores its history in row files. */
 import assert from 'node:assert/strict';
-import { isFatal } from '../../src/member/runtime/fatal-errors.ts';
+import { isBackendFailure } from '../../src/base/ports/backend.ts';
 import { AMPLE_SPACE, LITTLE_SPACE } from '../sim/sim-row-files.ts';
 import { contentOf, open } from '../support/core/bbolt/bbolt-files.ts';
 import { finishedCompaction } from './backend-rows.ts';
@@ -93,7 +93,7 @@ export const ROW_OPERATIONS: readonly Operation[] = [
           (error: Error) => error,
         ),
       );
-      if (!isFatal(failure)) {
+      if (!isBackendFailure(failure)) {
         // The backend must have stayed usable.
         client.put('later', 'v');
         await client.settle();

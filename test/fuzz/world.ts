@@ -104,7 +104,7 @@ export class World {
         keepaliveTimeoutMs: 20_000,
         pingMinIntervalMs: 5000,
       },
-      ports,
+      { ...ports, onError: rethrow },
     );
     const onHandlerError = (error: unknown): void => {
       if (error instanceof HandlerBug) return;
@@ -128,4 +128,9 @@ export class World {
       0,
     );
   }
+}
+
+/** The fuzzer reports an exception with the frames that have led to it. */
+function rethrow(error: unknown): never {
+  throw error;
 }

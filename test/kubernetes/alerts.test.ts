@@ -59,6 +59,7 @@ const FAULTS: Record<string, Record<string, string>> = {
   EtcdTsDiffersFromEtcd: { etcd_ts_etcd_differing_peers: steady(1) },
   EtcdTsComparisonStopped: { etcd_ts_etcd_comparison_overdue_seconds: steady(11_000) },
   EtcdTsMemberDiverged: { etcd_ts_state_repairing: steady(1) },
+  EtcdTsInternalError: { etcd_ts_contained_errors_total: RISING },
   EtcdTsMemberRepaired: { etcd_ts_state_repairs_total: RISING },
   EtcdTsNoSpareVoter: { etcd_ts_spare_voters: steady(0) },
   EtcdTsMemberStalled: { 'etcd_ts_health_condition,condition="stall"': steady(1) },

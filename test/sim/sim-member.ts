@@ -6,7 +6,7 @@
 
 import assert from 'node:assert/strict';
 import type { FileErrorCode } from '../../src/base/ports/file-system.ts';
-import type { Logger } from '../../src/base/ports/logger.ts';
+import type { LineLevel, Logger } from '../../src/base/ports/logger.ts';
 import type { ServiceTable } from '../../src/grpc/index.ts';
 import { clusterId, memberId } from '../../src/member/cluster/ids.ts';
 import { MEMORY_PLAN_DEFAULT } from '../../src/member/config/memory-plan.ts';
@@ -16,6 +16,7 @@ import type { Member } from '../../src/member/runtime/member.ts';
 import type { MemberOptions } from '../../src/member/runtime/member-options.ts';
 import type { MessageCodec } from '../../src/pb/index.ts';
 import type { Raft } from '../../src/raft/index.ts';
+import { failTest } from '../support/contained-errors.ts';
 import { FakeBidiCall, FakeUnaryCall } from '../support/server/fake-calls.ts';
 import { type BeginLog, MemberProcess } from './member-process.ts';
 import type { MemoryBackend } from './memory-backend.ts';
@@ -82,11 +83,13 @@ const founded: BeginLog = (opened, log) =>
 
 /** A line of the member's log. */
 export interface LogLine {
-  readonly level: keyof Logger;
+  readonly level: LineLevel;
   readonly message: string;
 }
 
 export class SimMember {
+  /** A contained error fails the test, unless the test has set this to collect them. */
+  containedErrors: unknown[] | undefined;
   readonly random: SeededRandom;
   readonly scheduler: SimScheduler;
   readonly logLines: LogLine[] = [];
@@ -305,7 +308,7 @@ export class SimMember {
 
   #logger(): Logger {
     const line =
-      (level: keyof Logger): Logger[keyof Logger] =>
+      (level: LineLevel): Logger[LineLevel] =>
       (message) => {
         this.logLines.push({ level, message });
       };
@@ -315,6 +318,8 @@ export class SimMember {
       warn: line('warn'),
       error: line('error'),
       fatal: line('fatal'),
+      contained: (_scope, error) =>
+        this.containedErrors === undefined ? failTest(error) : this.containedErrors.push(error),
     };
   }
 }

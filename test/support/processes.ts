@@ -6,6 +6,7 @@ import { delimiter, dirname, join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { untilDisconnected } from './clients/client-channels.ts';
+import { containedErrorCheck } from './contained-errors.ts';
 import { syncDelayPrefix } from './faults/sync-delay.ts';
 import { freePort } from './free-port.ts';
 import { skipWithout } from './prerequisites.ts';
@@ -158,6 +159,8 @@ export class MemberProcess {
   #child: ChildProcess | undefined;
   #exit: Promise<number> = Promise.resolve(0);
   log = '';
+  /** Unless a test has planted a bug, a contained error fails it. */
+  expectsContainedErrors = false;
 
   private constructor(line: readonly string[], folder: string, urls: MemberUrls) {
     this.#line = line;
@@ -220,8 +223,11 @@ export class MemberProcess {
     const [command = '', ...args] = [...this.#line, ...flags];
     const child = spawn(command, args, { stdio: ['ignore', 'pipe', 'pipe'] });
     this.log = '';
+    const check = containedErrorCheck();
     const collect = (chunk: Buffer): void => {
-      this.log += chunk.toString();
+      const text = chunk.toString();
+      if (!this.expectsContainedErrors) check(text);
+      this.log += text;
       if (this.log.length > 2_000_000) this.log = this.log.slice(-1_000_000);
     };
     child.stdout.on('data', collect);

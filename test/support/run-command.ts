@@ -27,7 +27,7 @@ export function recordingHost(argv: readonly string[]): {
     sleep: () => new Promise(() => {}),
     notify: undefined,
     onHangup: () => undefined,
-    onCrash: () => {},
+    onUncaught: () => {},
   };
   return { host, out: () => out, err: () => err };
 }

@@ -61,6 +61,11 @@ export function isNoSpace(error: unknown): error is BackendError {
   return error instanceof BackendError && error.code === 'BACKEND_NO_SPACE';
 }
 
+/** Whether the backend could not write the applied state, or read it back. That is fatal anywhere. */
+export function isBackendFailure(error: unknown): boolean {
+  return error instanceof BackendError && ['BACKEND_IO', 'BACKEND_CORRUPT'].includes(error.code);
+}
+
 /** Matches Node's and LevelDB's messages for EIO and ENOENT. LevelDB reports no errno. */
 const DATA_LOST = /: (?:i\/o error|input\/output error|no such file or directory)$/i;
 

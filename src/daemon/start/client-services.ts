@@ -1,7 +1,5 @@
 /** The gRPC services, with their auth, rate limits, request log and connection threads. */
 import { readFile } from 'node:fs/promises';
-import { InvariantError } from '../../base/assert.ts';
-import { isCorruption } from '../../base/ports/backend.ts';
 import type { ServiceMethod } from '../../grpc/index.ts';
 import { CallCounters, type ServiceTable } from '../../grpc/index.ts';
 import { Callers } from '../../member/api/callers.ts';
@@ -111,7 +109,6 @@ export class ClientServices implements Reloadable {
       requests: this.requests,
       loggers: { 'etcd-ts': parts.logger, rpc: logger },
       onHandlerError: this.onHandlerError,
-      fatal: (error) => member.fatal(error),
     });
     this.#apply(settings);
     this.leaderWatch = new LeaderWatch(
@@ -185,11 +182,8 @@ export class ClientServices implements Reloadable {
     await Promise.all([this.requestLog.close(), this.#audit?.close(), this.#bcrypt.close()]);
   }
 
-  /** A broken invariant or corrupt data is fatal. Any other error fails only that call. */
-  readonly onHandlerError = (error: unknown, path: string): void => {
-    this.#parts.logger.error('a request handler failed', { path, error });
-    if (error instanceof InvariantError || isCorruption(error)) this.#parts.member.fatal(error);
-  };
+  readonly onHandlerError = (error: unknown, path: string): void =>
+    this.#parts.member.contain('request', error, { path });
 }
 
 function openAuditFile({ auditLog }: Config, logger: NamedLogger): AuditFile | undefined {

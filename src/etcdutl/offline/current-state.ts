@@ -15,7 +15,14 @@ import type { StoppedPorts } from './ports.ts';
 import { readOnlyPorts } from './read-only.ts';
 
 const ignore = (): void => undefined;
-const SILENT: Logger = { debug: ignore, info: ignore, warn: ignore, error: ignore, fatal: ignore };
+const SILENT: Logger = {
+  debug: ignore,
+  info: ignore,
+  warn: ignore,
+  error: ignore,
+  fatal: ignore,
+  contained: ignore,
+};
 
 /**
  * The backend of a killed member can lack its last second of writes. If the WAL is stored elsewhere or

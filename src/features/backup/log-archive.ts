@@ -62,7 +62,9 @@ export class LogArchive {
     this.recent = new RecentEntries(member.memory.shares.backupBuffer);
     this.#intervalMs = intervalMs;
     this.#ports = ports;
-    member.events.entryApplied.on((entry) => this.#record(entry, member.store.currentRevision));
+    member.events.entryApplied.observe((entry) =>
+      this.#record(entry, member.store.currentRevision),
+    );
   }
 
   /**

@@ -87,7 +87,7 @@ export class StateRepair implements PeriodicTask {
     this.#autoRepairIntervalMs = intervalMs;
     this.#ports = ports;
     // Any installed snapshot, raft's too, makes the last comparison obsolete.
-    member.events.stateReplaced.on(() => {
+    member.events.stateReplaced.observe(() => {
       this.#donors = [];
       this.#saving = undefined;
       this.#dueMs = -Infinity;
@@ -97,7 +97,7 @@ export class StateRepair implements PeriodicTask {
       if (failures > 0) this.#pauseEndMs = member.clock.monotonicMs() + pauseMs;
       member.raft.resync.cancel();
     });
-    member.events.servingChanged.on(() => {
+    member.events.servingChanged.observe(() => {
       this.#retryMs = RETRY_MS;
     });
     provenance.admitSnapshot = () => this.#admitSnapshot();

@@ -193,12 +193,8 @@ export class RelayedCall implements UnaryCall {
     this.end();
   }
 
-  /**
-   * Handles an exception from the handler or a listener: fails the call with Internal, and reports
-   * the exception.
-   */
   handleError(error: unknown): void {
-    this.fail(INTERNAL_FAILURE);
+    this.abort(INTERNAL_FAILURE);
     this.scope.onHandlerError(error, this.#path);
   }
 

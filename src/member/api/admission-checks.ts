@@ -1,4 +1,6 @@
 /** The checks that a call must pass before its handler runs, in the order of etcd's interceptors. */
+
+import { guardedCallback } from '../../base/guarded.ts';
 import { type Call, RpcError } from '../../grpc/index.ts';
 import { RangeRequest } from '../../pb/index.ts';
 import { spaceCost, spaceCostMax } from '../apply/space-cost.ts';
@@ -158,11 +160,12 @@ const requireLeader: Check = {
     };
     const isOpenOnEtcd = !ports.leaderWait.isLeaderLost || ports.redirector.isResumed(call);
     if (isStream(method) && isOpenOnEtcd) return admit();
-    ports.leaderWait.add(() => {
+    const afterElection = (): void => {
       if (call.cancelled) return;
       if (ports.status.hasLeader) admit();
       else call.fail(failureOf('SERVER_NO_LEADER'));
-    });
+    };
+    ports.leaderWait.add(guardedCallback(afterElection, (error) => call.handleError(error)));
   },
   record: ({ calls, streams }, call, method) => {
     if (!isStream(method)) return;

@@ -16,7 +16,7 @@ import {
 } from '../../pb/index.ts';
 import type { ClusterMember } from '../cluster/member.ts';
 import { ConfigError } from '../config/errors.ts';
-import { memberUrlTexts } from '../config/member-url.ts';
+import { findUrlMistake, memberUrlTexts } from '../config/member-url.ts';
 import type { MemberView } from '../runtime/member-view.ts';
 import type { ReconfigurationDone } from '../runtime/peers/reconfiguration.ts';
 import { tokenOf } from './callers.ts';
@@ -73,13 +73,17 @@ function memberAdd(call: UnaryCall, request: MemberAddRequest, member: MemberVie
 
 /** Validates and normalizes peer URLs. If one is invalid, fails the call and returns undefined. */
 function readUrls(call: UnaryCall, peerURLs: readonly string[]): string[] | undefined {
+  const { code, message } = failureOf('API_BAD_MEMBER_URLS');
   try {
-    return memberUrlTexts(peerURLs);
+    const urls = memberUrlTexts(peerURLs);
+    const mistake = findUrlMistake(urls);
+    if (mistake === undefined) return urls;
+    call.fail({ code, message: `${message}: ${mistake}` });
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
-    call.fail(failureOf('API_BAD_MEMBER_URLS'));
-    return undefined;
+    call.fail({ code, message });
   }
+  return undefined;
 }
 
 /** The fields that all responses to membership changes share. */

@@ -2,7 +2,7 @@
 import { joined, type MaybeChunked } from '../../base/chunks.ts';
 import { type Call, RpcError, type RpcFailure, type UnaryCall } from '../../grpc/index.ts';
 import { isCallOver, type WriteCall } from '../runtime/writes/write.ts';
-import { mappedFailures } from './rpc-errors.ts';
+import { failureOf, mappedFailures } from './rpc-errors.ts';
 
 /** The handler sees the metadata and certificate of the client's call, but no deadline. */
 export abstract class LocalCall implements Call {
@@ -61,6 +61,11 @@ export abstract class LocalCall implements Call {
     this.cancelled = true;
     this.onFailure(failure);
     this.#cancelListener?.();
+  }
+
+  handleError(error: unknown): void {
+    this.#caller.handleError(error);
+    this.abort(failureOf('SERVER_INTERNAL'));
   }
 
   protected abstract onFailure(failure: RpcFailure): void;

@@ -95,6 +95,7 @@ const TABLE: Record<MappedCode, Row> = {
   ],
   SERVER_CORRUPT: ['DataLoss', 'etcdserver: corrupt cluster'],
   SERVER_NO_SPACE: ['ResourceExhausted', 'etcdserver: mvcc: database space exceeded'],
+  SERVER_INTERNAL: ['Internal', 'etcdserver: internal error'],
   SERVER_REMOVED: ['Unavailable', 'etcdserver: server stopped'],
   SERVER_START_REFUSED: ['Internal', 'etcdserver: the member could not start'],
   // etcd has no gRPC code for this error, so clients get Unknown.

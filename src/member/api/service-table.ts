@@ -97,6 +97,7 @@ export function serviceTable(options: ServiceOptions, ports: ServicePorts): Serv
         access: new WatchAccess({ auth, events: member.events, scheduler }),
         v2Protection: member.v2Protection,
         catchUp: () => member.catchUp.kick(),
+        fatal: (error) => member.fatal(error),
       }),
       ...authService(member, { callers, passwords, random, signedTokens: options.signedTokens }),
       ...featureMethods(ports.featureMethods),

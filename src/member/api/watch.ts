@@ -2,6 +2,7 @@
 
 import { AuthError, type AuthStore, type Identity, type KeyAccess } from '../../auth/index.ts';
 import { CodedError } from '../../base/coded-error.ts';
+import { observed } from '../../base/guarded.ts';
 import type { Revision } from '../../base/ids.ts';
 import type { Random } from '../../base/ports/random.ts';
 import type { Scheduler, Timer } from '../../base/ports/scheduler.ts';
@@ -43,6 +44,8 @@ export interface WatchServicePorts {
   /** Starts reading history for unsynced watchers. */
   readonly catchUp: () => void;
   readonly meters: WatchMeters;
+  /** For an exception inside the hub, whose index of watchers all streams share. */
+  readonly fatal: (error: unknown) => void;
 }
 
 const WATCH_PATH = '/etcdserverpb.Watch/Watch';
@@ -66,6 +69,8 @@ class WatchCall implements OpenWatch, ReviewedStream {
   /** A create request waits for its caller's identity. No further request is read meanwhile. */
   #isAuthenticating = false;
   #isClosed = false;
+  /** Once set, nothing more is sent, so that the client resumes from before the lost events. */
+  #hasLostResponse = false;
   /** The user whose permissions the watchers need; empty if anonymous, undefined before the first. */
   #username: string | undefined;
   /** False if all watchers are from a time without auth, when a client sends no password. */
@@ -85,15 +90,15 @@ class WatchCall implements OpenWatch, ReviewedStream {
     this.#ports = ports;
     const sendMany = call.sendMany?.bind(call);
     this.#stream = hub.openStream({
-      send: (response) => this.#trackBackpressure(this.#send(response)),
-      sendMany: sendMany && ((batch) => this.#trackBackpressure(sendMany(batch))),
+      send: this.#sink((response) => this.#send(response)),
+      sendMany: sendMany && this.#sink(sendMany),
       restriction: ports.v2Protection.restrictionFor(() => this.#username ?? ''),
     });
     // Up to 10% jitter, so that streams opened together do not all send progress at once.
     const jitterMs = random.below(Math.max(1, Math.floor(watchProgressNotifyIntervalMs / 10)));
     const periodMs = watchProgressNotifyIntervalMs + jitterMs;
     this.#progress = scheduler.every(periodMs, () =>
-      meters.measured(meters.progressS, () => this.#stream.progressTick()),
+      meters.measured(meters.progressS, () => this.#inHub(() => this.#stream.progressTick())),
     );
   }
 
@@ -153,9 +158,10 @@ class WatchCall implements OpenWatch, ReviewedStream {
       const failure = failureForRevocation(this.#call, { denial, isAnonymous, isTotal });
       if (failure !== undefined && isAnonymous) yield* this.#stream.passCompaction();
       if (failure !== undefined) return this.#fail(failure);
-      for (const id of denied) yield this.#stream.revoke(id, denialReason(denial));
+      for (const id of denied)
+        yield this.#inHub(() => this.#stream.revoke(id, denialReason(denial)));
     }
-    this.#stream.release();
+    this.#inHub(() => this.#stream.release());
     this.#continue();
   }
 
@@ -180,16 +186,31 @@ class WatchCall implements OpenWatch, ReviewedStream {
     return false;
   }
 
-  #trackBackpressure(isWritable: boolean): boolean {
-    if (!isWritable) this.#recordDrain ??= this.#ports.meters.filled();
-    return isWritable;
+  /** The hub sends while an entry is applied, which a failure of this one stream must not interrupt. */
+  #sink<Response>(send: (response: Response) => boolean): (response: Response) => boolean {
+    return (response) => {
+      if (this.#hasLostResponse) return false;
+      try {
+        if (send(response)) return true;
+        this.#recordDrain ??= this.#ports.meters.filled();
+      } catch (error) {
+        this.#hasLostResponse = true;
+        // A stream must not be closed from within its `send`.
+        this.#ports.scheduler.defer(() => this.#call.handleError(error));
+      }
+      return false;
+    };
+  }
+
+  #inHub<Result>(work: () => Result): Result {
+    return observed(work, this.#ports.fatal);
   }
 
   #close(): void {
     this.#isClosed = true;
     this.#progress.cancel();
     if (this.#username !== undefined) this.#ports.access.remove(this.#username, this);
-    this.#stream.close();
+    this.#inHub(() => this.#stream.close());
   }
 
   #accept(bytes: Uint8Array): void {
@@ -230,7 +251,7 @@ class WatchCall implements OpenWatch, ReviewedStream {
 
   #handle(request: WatchRequest, denial: string | undefined): void {
     const { meters } = this.#ports;
-    const handle = (): boolean => this.#stream.handle(request, denial);
+    const handle = (): boolean => this.#inHub(() => this.#stream.handle(request, denial));
     // Only create and cancel are timed as control responses. A requested progress notification is
     // treated like a periodic one.
     const isControl = request.progressRequest === undefined;
@@ -249,7 +270,7 @@ class WatchCall implements OpenWatch, ReviewedStream {
     if (this.#isClosed || this.#sender?.isBusy === true) return;
     this.#recordDrain?.();
     this.#recordDrain = undefined;
-    this.#stream.drained();
+    this.#inHub(() => this.#stream.drained());
     this.#continue();
   }
 

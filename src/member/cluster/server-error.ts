@@ -21,6 +21,8 @@ export type ServerErrorCode =
   | 'SERVER_TIMEOUT_WAIT_APPLIED'
   | 'SERVER_START_REFUSED'
   | 'SERVER_REMOVED'
+  /** A bug has failed the request. A write may have been applied. */
+  | 'SERVER_INTERNAL'
   | 'SERVER_NOT_ENOUGH_STARTED'
   | 'SERVER_UNHEALTHY'
   | 'SERVER_LEARNER_NOT_READY';

@@ -6,7 +6,10 @@ import { ConfigError } from './errors.ts';
 import { quoted } from './go-values.ts';
 import { splitList } from './secrets.ts';
 
-/** `host` has no brackets; `port` 0 lets the system choose. `text` is the URL as etcd prints it. */
+/**
+ * `host` is as it is dialled: without brackets or escapes, and an international name in ASCII. `port` 0
+ * lets the system choose. `text` is the URL as etcd prints it.
+ */
 export interface TcpUrl {
   readonly scheme: 'http' | 'https';
   readonly host: string;
@@ -44,10 +47,44 @@ export function parseUrlList(list: string): readonly MemberUrl[] {
  */
 export function memberUrlTexts(texts: readonly string[]): string[] {
   if (texts.length === 0) throw invalid('no valid URLs given');
-  return texts.map((text) => parseMemberUrl(text.trim()).text).sort();
+  return texts.map((text) => parseMemberUrl(text).text).sort();
 }
 
-export function parseMemberUrl(text: string): MemberUrl {
+/**
+ * Names the typo in a valid URL that is about to be replicated, if it has one. etcd accepts such URLs,
+ * so the membership may hold them anyway.
+ */
+export function findUrlMistake(texts: readonly string[]): string | undefined {
+  for (const url of texts.map(parseMemberUrl)) {
+    if ('path' in url) continue;
+    const { authority } = splitUrl(url.text);
+    const [invisible] = INVISIBLE.exec(authority.replace(ESCAPED_UTF8, unescaped)) ?? [];
+    // Some scripts need a joiner in a name, which then has an ASCII form.
+    if (
+      invisible !== undefined &&
+      !(JOINER.test(invisible) && URL.canParse(`http://${authority}`))
+    ) {
+      const code = invisible.codePointAt(0)?.toString(16).toUpperCase().padStart(4, '0');
+      return `the host of ${quoted(authority)} has the invisible character U+${code}`;
+    }
+    if (url.port > PORT_MAX) return `the port of ${quoted(authority)} is above ${PORT_MAX}`;
+  }
+  return undefined;
+}
+
+const PORT_MAX = 0xffff;
+const INVISIBLE = /[\p{Default_Ignorable_Code_Point}\p{Cc}\p{Cf}\p{Z}]/u;
+const JOINER = /\p{Join_Control}/u;
+/** The only escapes that Go allows in a host name, and the form in which etcd stores such a name. */
+const ESCAPED_UTF8 = /(?:%[89a-f][\da-f])+/gi;
+
+function unescaped(escapes: string): string {
+  return new URLSearchParams(`=${escapes}`).get('') ?? escapes;
+}
+
+export function parseMemberUrl(padded: string): MemberUrl {
+  // Not `trim`: unlike Go's, it removes a byte order mark, which etcd members could not parse.
+  const text = padded.replace(/^\p{White_Space}+|(?<!\p{White_Space})\p{White_Space}+$/gu, '');
   const { scheme, authority, path } = splitUrl(text);
   const normal = `${scheme}${text.slice(scheme.length)}`;
   switch (scheme) {
@@ -113,7 +150,12 @@ function splitHostPort(authority: string): { host: string; port: number } | unde
   const parts = /^(?:\[(?<bracketed>[^[\]]*)\]|(?<plain>[^:[\]]*)):(?<port>\d*)$/.exec(authority);
   if (parts === null) return undefined;
   const { bracketed, plain = '', port = '' } = parts.groups ?? {};
-  return { host: bracketed ?? plain, port: Number(port) };
+  return { host: bracketed?.replace('%25', '%') ?? asciiName(plain), port: Number(port) };
+}
+
+/** Converts an international name as Go's HTTP client does. One that has no ASCII form is kept. */
+function asciiName(host: string): string {
+  return /[^ -~]|%/.test(host) ? (URL.parse(`http://${host}`)?.hostname ?? host) : host;
 }
 
 /** Throws CONFIG_INVALID unless every URL can be bound to: an address, `localhost` or a socket. */
@@ -128,7 +170,7 @@ export function checkBindUrls(urls: readonly MemberUrl[]): void {
         'a listen URL takes an IP address or localhost, and 0.0.0.0 for all addresses; host names belong in the advertise URLs',
       );
     }
-    if (url.port > 0xffff) {
+    if (url.port > PORT_MAX) {
       throw new ConfigError(
         'CONFIG_INVALID',
         `listen tcp: address ${url.port}: invalid port`,

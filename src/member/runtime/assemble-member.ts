@@ -15,6 +15,7 @@
 
 import type { MemberId, Term } from '../../base/ids.ts';
 import type { PeerTransport } from '../../base/ports/peer-transport.ts';
+import type { Scheduler } from '../../base/ports/scheduler.ts';
 import type { Message } from '../../pb/index.ts';
 import { RAFT_DEFAULTS, type Raft } from '../../raft/index.ts';
 import type { StoredLogSource } from '../../wal/index.ts';
@@ -22,6 +23,7 @@ import { electionTimeoutMs, requestTimeoutMs } from '../config/config.ts';
 import { askLogTail, LogTail } from './catch-up/log-tail.ts';
 import { type Headroom, headroomOf } from './catch-up/replay-budget.ts';
 import { WalCatchUp } from './catch-up/wal-catch-up.ts';
+import type { Continuations } from './continuations.ts';
 import { askPeersOver } from './corruption/peer-hashes.ts';
 import { DivergenceCheck } from './divergence/divergence-check.ts';
 import type { HealthConditions } from './health/conditions.ts';
@@ -73,6 +75,9 @@ export interface MemberParts {
  * halts the member, and so does an exception in a task of this `scheduler`.
  */
 export interface MemberHooks extends Pick<MemberPorts, 'scheduler' | 'fatal'> {
+  /** For the parts that change no replicated state: an exception in its tasks is contained. */
+  readonly taskScheduler: Scheduler;
+  readonly continuations: Continuations;
   readonly events: MemberEvents;
   readonly conditions: HealthConditions;
   /** Halts the member, which has been removed from its cluster. */
@@ -96,7 +101,8 @@ export function assembleMember(
   };
   const { meters, storage } = restored;
   const { clock, random, logger, log, callPeer, provenance } = ports;
-  const { scheduler, fatal, events, conditions, onVersionSet, hiddenFrom } = hooks;
+  const { scheduler, taskScheduler, continuations, fatal } = hooks;
+  const { events, conditions, onVersionSet, hiddenFrom } = hooks;
 
   const wake = (): void => node.wake();
   const whenApplied = (read: WaitingRead): void => node.whenApplied(read);
@@ -145,6 +151,7 @@ export function assembleMember(
     events,
     meters,
     clock,
+    fatal,
     isCutOff: () => health.self.checkResuming() || health.self.isCutOff || isLeaderRemoved(),
     saveCommit: (index, done) => node.wal.commits.require(index, done),
   });
@@ -242,7 +249,7 @@ export function assembleMember(
         : 0,
     exchange: state.snapshots.exchange,
     clock,
-    scheduler,
+    scheduler: taskScheduler,
     logger: ports.logger,
   });
   const onLeadershipRequested = (term: Term): void => leadership.priority.noteRequest(term);
@@ -268,7 +275,7 @@ export function assembleMember(
     requests: ports.atLeader,
     events,
     clock,
-    scheduler,
+    scheduler: taskScheduler,
   });
 
   const leases: Leases = new Leases(options, {
@@ -279,6 +286,8 @@ export function assembleMember(
     wake,
     whenApplied,
     mayOverlap,
+    continuations,
+    fatal,
     events,
     meters,
     clock,
@@ -288,13 +297,16 @@ export function assembleMember(
     node,
     state,
     transport,
-    whenApplied,
+    whenApplied: (read) => node.whenApplied(continuations.read(read)),
     clock,
     logger,
     promoteAtLeader: peers.promoteAtLeader,
     promotions: meters.promotions,
-    linearizable: (read) => node.linearizable(read),
-    propose: (change, done) => writes.proposeChange(change, done),
+    linearizable: (read) => node.linearizable(continuations.read(read)),
+    propose: (change, done) => {
+      const respond = continuations.done(({ error }: { error: Error | undefined }) => done(error));
+      writes.proposeChange(change, (error) => respond({ error }));
+    },
     keepsUp: (id) => health.keepsUp(id),
     tie: () =>
       divergence.keeper.trust === 'tied'
@@ -318,7 +330,7 @@ export function assembleMember(
     events,
     conditions,
     clock,
-    scheduler,
+    scheduler: taskScheduler,
     logger,
   });
   const leadership: Leadership = new Leadership(options, {
@@ -330,7 +342,7 @@ export function assembleMember(
     verdict: divergence.keeper,
     events,
     clock,
-    scheduler,
+    scheduler: taskScheduler,
     logger,
   });
 

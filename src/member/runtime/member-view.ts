@@ -3,6 +3,7 @@
 import type { AuthStore } from '../../auth/index.ts';
 import type { LeaseId, LogIndex, MemberId, Revision, Term } from '../../base/ids.ts';
 import type { Clock } from '../../base/ports/clock.ts';
+import { type ErrorScope, type LogFields } from '../../base/ports/logger.ts';
 import type { Lessor } from '../../lease/index.ts';
 import type { Store } from '../../mvcc/index.ts';
 import type { ResponseHeader } from '../../pb/index.ts';
@@ -97,8 +98,10 @@ export interface MemberView {
   stateSnapshot(): Promise<StateSnapshot>;
   /** Halts the member after an internal error or a disk failure. */
   fatal(error: unknown): void;
-  /** Logs an unexpected error of a request, or halts the member if `isFatal(error)`. */
+  /** Reports an error for which a request has no status: a bug, or a failure such as a lost thread. */
   requestFailed(error: unknown): void;
+  /** Reports a bug outside the replicated state. Only a backend failure among them halts the member. */
+  contain(scope: ErrorScope, error: unknown, fields?: LogFields): void;
 }
 
 /** The header of a response; its revision is the current one unless given. */

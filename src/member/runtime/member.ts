@@ -3,8 +3,12 @@
 import type { AuthStore } from '../../auth/index.ts';
 import { assert } from '../../base/assert.ts';
 import { BoundedLog } from '../../base/bounded-log.ts';
+import { isBug } from '../../base/error-text.ts';
+import { guarded, guardedCallback, guardedScheduler } from '../../base/guarded.ts';
 import type { LeaseId, MemberId } from '../../base/ids.ts';
+import { isBackendFailure } from '../../base/ports/backend.ts';
 import type { Clock } from '../../base/ports/clock.ts';
+import { type ErrorScope, type LogFields } from '../../base/ports/logger.ts';
 import type { SnapshotExchange } from '../../base/ports/peer-transport.ts';
 import type { Timer } from '../../base/ports/scheduler.ts';
 import type { Lessor } from '../../lease/index.ts';
@@ -22,11 +26,11 @@ import { removePendingV2Rows } from '../data-dir/pending-v2-import.ts';
 import { MemberMeters } from '../meters/member-meters.ts';
 import type { StateSnapshot } from '../state-transfer/state-snapshot.ts';
 import { assembleMember, type MemberParts } from './assemble-member.ts';
+import { Continuations } from './continuations.ts';
 import type { DivergenceCheck } from './divergence/divergence-check.ts';
 import type { VerdictKeeper } from './divergence/verdict-keeper.ts';
 import { EtcdComparison } from './etcd-comparison/etcd-comparison.ts';
 import { EtcdPeers } from './etcd-peers/etcd-peers.ts';
-import { isFatal } from './fatal-errors.ts';
 import type { HealthConditions } from './health/conditions.ts';
 import type { Health } from './health/health.ts';
 import type { Redirection } from './health/redirection.ts';
@@ -36,7 +40,6 @@ import type { Leases } from './leases/leases.ts';
 import { MemberEvents } from './member-events.ts';
 import type { MemberOptions, MemberPorts } from './member-options.ts';
 import type { MemberView } from './member-view.ts';
-import { guardedScheduler } from './node/guarded.ts';
 import type { MemberNode } from './node/member-node.ts';
 import type { WaitingRead } from './node/reads.ts';
 import { warningOfSlowEntries } from './node/slow-applies.ts';
@@ -89,6 +92,7 @@ export class Member implements MemberView {
    * with the peers': from then on it may serve.
    */
   readonly published: Promise<void>;
+  readonly #continuations = new Continuations((error) => this.contain('request', error));
   readonly #publisher: Publisher;
   readonly #parts: MemberParts;
   readonly #state: StateMachineHolder;
@@ -166,11 +170,14 @@ export class Member implements MemberView {
     this.#logger = ports.logger;
     this.#slowApplies = restoredParts.slowApplies;
     const fatal = (error: unknown): void => this.fatal(error);
-    const scheduler = guardedScheduler(ports.scheduler, fatal);
+    const scheduler = guardedScheduler(ports.scheduler, (error) => this.contain('task', error));
     const { events, conditions } = this;
+    events.onError = (error) => this.contain('task', error);
     const { clock, logger } = ports;
     const parts = assembleMember(options, restoredParts, ports, {
-      scheduler,
+      scheduler: guardedScheduler(ports.scheduler, fatal),
+      taskScheduler: scheduler,
+      continuations: this.#continuations,
       fatal,
       events,
       conditions,
@@ -215,7 +222,7 @@ export class Member implements MemberView {
       hostMemory: ports.hostMemory,
       etcdDbFiles: ports.etcdDbFiles,
       onSettled: () => publisher.versionSettled(),
-      forceSnapshot: () => state.machine.forceSnapshot(),
+      forceSnapshot: () => guarded(() => state.machine.forceSnapshot(), fatal),
       onTakenOver: () => void publisher.published.then(() => state.startCopies()),
       checkpointed: () => publisher.published.then(() => state.machine.state.buffer.flush()),
     });
@@ -300,7 +307,10 @@ export class Member implements MemberView {
   }
 
   moveLeader(to: MemberId, done: TransferDone): void {
-    this.leadership.moveLeader(to, done);
+    this.leadership.moveLeader(
+      to,
+      guardedCallback(done, (error) => this.contain('request', error)),
+    );
   }
 
   /**
@@ -321,7 +331,11 @@ export class Member implements MemberView {
 
   /** Removes v2 keys left by etcd from the pending import, once the cluster has imported them. */
   removeImportedV2Rows(rows: readonly Row[]): void {
-    removePendingV2Rows(this.#state.machine.state.buffer, rows);
+    const { buffer } = this.#state.machine.state;
+    guarded(
+      () => removePendingV2Rows(buffer, rows),
+      (error) => this.fatal(error),
+    );
   }
 
   newLeaseId(): LeaseId {
@@ -334,15 +348,15 @@ export class Member implements MemberView {
     done: (outcome: Outcome<K>) => void,
     requester?: Requester,
   ): void {
-    this.writes.propose(kind, request, done, requester);
+    this.writes.propose(kind, request, this.#continuations.done(done), requester);
   }
 
   linearizable(read: WaitingRead): void {
-    this.raft.linearizable(read);
+    this.raft.linearizable(this.#continuations.read(read));
   }
 
   whenApplied(read: WaitingRead): void {
-    this.raft.whenApplied(read);
+    this.raft.whenApplied(this.#continuations.read(read));
   }
 
   /**
@@ -384,8 +398,14 @@ export class Member implements MemberView {
   }
 
   requestFailed(error: unknown): void {
-    if (isFatal(error)) this.fatal(error);
+    if (isBug(error) || isBackendFailure(error)) this.contain('request', error);
     else this.#logger.error('failed to serve a request', { error });
+  }
+
+  contain(scope: ErrorScope, error: unknown, fields?: LogFields): void {
+    if (isBackendFailure(error)) this.fatal(error);
+    // The caller of a part that has halted the member gets its error too.
+    else if (!this.#hasFailed) this.#logger.contained(scope, error, fields);
   }
 
   /** Halts the member and reports `error` to its owner, which must then call {@link stop}. */
@@ -419,9 +439,9 @@ export class Member implements MemberView {
   }
 
   #run(options: MemberOptions, { scheduler, others }: MemberPorts): void {
-    const guarded = guardedScheduler(scheduler, (error) => this.fatal(error));
+    const halting = guardedScheduler(scheduler, (error) => this.fatal(error));
     const { periodic } = this.tasks;
-    this.#tickAdvance = startTimers(this.#parts, options, { periodic, scheduler: guarded });
+    this.#tickAdvance = startTimers(this.#parts, options, { periodic, scheduler: halting });
     this.peers.connect(others);
     this.tasks.start();
     this.raft.wake();

@@ -2,11 +2,11 @@
  * Runs a member's background tasks, from raft's ticks to backups. Runs of one task never
  * overlap, and this is the one place that decides what a failed run does (docs/failures.md).
  */
-import { messageOf } from '../../base/error-text.ts';
+import { isBug, messageOf } from '../../base/error-text.ts';
+import { isBackendFailure } from '../../base/ports/backend.ts';
 import type { Clock } from '../../base/ports/clock.ts';
 import type { Logger } from '../../base/ports/logger.ts';
 import type { Scheduler, Timer } from '../../base/ports/scheduler.ts';
-import { isFatal } from './fatal-errors.ts';
 
 export interface PeriodicTask {
   /** Completes the log message "failed to <purpose>". */
@@ -109,7 +109,8 @@ export class PeriodicTasks {
   #reportFailure(task: PeriodicTask, error: unknown): void {
     const { member, clock, logger } = this.#ports;
     if (this.#isStopped) return;
-    if (task.isEssential === true || isFatal(error)) return member.fatal(error);
+    if (task.isEssential === true || isBackendFailure(error)) return member.fatal(error);
+    if (isBug(error)) return logger.contained('task', error, { task: task.purpose });
     const text = messageOf(error);
     const nowMs = clock.monotonicMs();
     const previous = this.#failures.get(task);

@@ -1,6 +1,5 @@
 /** Runs the gRPC proxy in a process: listeners, cluster connection, health and metrics. */
 import type { RequestListener } from 'node:http';
-import { InvariantError } from '../../base/assert.ts';
 import { CallCounters, GrpcServer } from '../../grpc/index.ts';
 import { goSeries } from '../../server/metrics-page/go-series.ts';
 import { grpcSeries } from '../../server/metrics-page/grpc-series.ts';
@@ -34,7 +33,7 @@ interface ProxyConnections {
 
 export class ProxyServer {
   /** Rejects on a fatal error, after which the process must exit. */
-  readonly failed: Promise<never>;
+  readonly failed: Promise<never> = new Promise(() => {});
   readonly announce: () => void;
   readonly #ports: ListeningPorts;
   readonly #cluster: ClusterLink;
@@ -67,15 +66,8 @@ export class ProxyServer {
       { ...TIME, upstream: cluster.client, logger },
     );
     const counters = new CallCounters({ hasExtensiveMetrics: false });
-    let fail: (error: unknown) => void = () => undefined;
-    this.failed = new Promise<never>((_resolve, reject) => {
-      fail = reject;
-    });
-    this.failed.catch(() => undefined);
-    const onHandlerError = (error: unknown, path: string): void => {
-      logger.error('a request handler failed', { path, error });
-      if (error instanceof InvariantError) fail(error);
-    };
+    const onHandlerError = (error: unknown, path: string): void =>
+      logger.contained('request', error, { path });
     const scope = { ...TIME, gzip: nodeGzip, counters, onHandlerError };
     this.#grpc = new GrpcServer(this.#proxy.table, config.cluster, scope);
     port.serve({ grpc: this.#grpc, http: httpServer(onCleanPaths(this.#httpHandler(counters))) });

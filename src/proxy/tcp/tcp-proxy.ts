@@ -9,7 +9,7 @@ import type { Scheduler, Timer } from '../../base/ports/scheduler.ts';
 import type { TcpUrl } from '../../member/config/member-url.ts';
 import { hostAndPort } from '../../member/config/same-urls.ts';
 import { listenOn } from '../../server/net/listen-on.ts';
-import { DIALLING, prepared } from '../../server/platform/dialling.ts';
+import { DIALLING, dial } from '../../server/platform/dialling.ts';
 import { type Target, Targets } from './targets.ts';
 
 export interface TcpProxyOptions {
@@ -121,7 +121,7 @@ export class TcpProxy {
     const wasReachable = !this.#targets.unreachable.includes(target);
     try {
       const socket = await waitForConnect(
-        prepared(connect({ host, port, ...DIALLING, allowHalfOpen: true })),
+        dial(() => connect({ host, port, ...DIALLING, allowHalfOpen: true })),
       );
       this.#targets.setReachable(target, true);
       if (!wasReachable) this.#logger.info('activated', { address });

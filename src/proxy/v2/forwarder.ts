@@ -1,10 +1,5 @@
 /** Streams a request to the first reachable member, and the response back, without buffering. */
-import {
-  type ClientRequest,
-  type IncomingMessage,
-  request as openRequest,
-  type ServerResponse,
-} from 'node:http';
+import { type ClientRequest, type IncomingMessage, type ServerResponse } from 'node:http';
 import { pipeline } from 'node:stream';
 import type { Scheduler, Timer } from '../../base/ports/scheduler.ts';
 import { isSecure } from '../../member/config/listen-points.ts';
@@ -12,6 +7,7 @@ import type { MemberUrl } from '../../member/config/member-url.ts';
 import type { V2ProxyConfig } from '../../member/config/v2-proxy-config.ts';
 import type { PeerAgents } from '../../server/client/peer-agents.ts';
 import { sendJson } from '../../server/http/responses.ts';
+import { startRequest } from '../../server/platform/http-request.ts';
 import type { Endpoints } from './endpoints.ts';
 import { hasBody, requestFields, responseFields } from './passed-headers.ts';
 import type { ProxyMeters } from './proxy-meters.ts';
@@ -106,7 +102,7 @@ export class Forwarder {
     request: IncomingMessage,
   ): { upstream: ClientRequest; sender: RequestSender } {
     const { method, url: target = '/' } = request;
-    const upstream = openRequest({
+    const upstream = startRequest({
       ...this.#ports.agents.to(url),
       method,
       // Clients that treat this as a forward proxy send an absolute URL: strip its origin.

@@ -74,7 +74,7 @@ export class V2ProxyServer {
       scheduler: realScheduler,
       gzip: nodeGzip,
       counters: new CallCounters({ hasExtensiveMetrics: false }),
-      onHandlerError: (error, path) => logger.error('a request handler failed', { path, error }),
+      onHandlerError: (error, path) => logger.contained('request', error, { path }),
     });
   }
 

@@ -1,15 +1,13 @@
 /** Keeps Node's agents for HTTP requests to peers, one for `http` URLs and one for `https` ones. */
 import { Agent, type AgentOptions, type ClientRequest, type RequestOptions } from 'node:http';
 import { Agent as HttpsAgent, type RequestOptions as HttpsRequestOptions } from 'node:https';
-import { connect, type OnReadOpts, Socket } from 'node:net';
-import type { Duplex } from 'node:stream';
+import { connect, type OnReadOpts, type Socket } from 'node:net';
 import type { ConnectionOptions } from 'node:tls';
-import { CodedError } from '../../base/coded-error.ts';
 import { isSecure } from '../../member/config/listen-points.ts';
 import type { MemberUrl } from '../../member/config/member-url.ts';
 import { type DialTls, dialTls } from '../net/tls/dialled-tls.ts';
 import { systemAuthorities } from '../net/tls/system-authorities.ts';
-import { DIALLING, prepared, TCP_KEEPALIVE_MS } from '../platform/dialling.ts';
+import { DIALLING, dial, TCP_KEEPALIVE_MS } from '../platform/dialling.ts';
 
 export type { DialTls };
 
@@ -48,10 +46,10 @@ export class PeerAgents {
     if (isSecure(url)) await this.#tls.refresh?.();
   }
 
-  /** Opens an unpooled connection to `url`, with the TLS files as last read. Throws TlsError. */
+  /** Opens an unpooled connection to `url`, with the TLS files as last read. */
   connect(url: MemberUrl, onread?: OnReadOpts): Socket {
     const to = 'path' in url ? { path: url.path } : { host: url.host, port: url.port };
-    return prepared(
+    return dial(() =>
       (isSecure(url) ? this.#tls : connect)({ ...to, ...DIALLING, ...(onread && { onread }) }),
     );
   }
@@ -66,7 +64,7 @@ class PlainAgent extends Agent {
   override createConnection(
     ...args: Parameters<Agent['createConnection']>
   ): ReturnType<Agent['createConnection']> {
-    return configureIfSocket(super.createConnection(...args));
+    return dial(() => super.createConnection(...args) as Socket);
   }
 }
 
@@ -116,21 +114,7 @@ class TlsAgent extends HttpsAgent implements RequestQueue {
     super.destroy();
   }
 
-  override createConnection(
-    options: HttpsRequestOptions,
-    done: (error: Error | null, connection?: Duplex) => void,
-  ): Duplex | null | undefined {
-    try {
-      return configureIfSocket(this.#tls(options as ConnectionOptions));
-    } catch (error) {
-      if (!(error instanceof CodedError)) throw error;
-      done(error);
-      return undefined;
-    }
+  override createConnection(options: HttpsRequestOptions): Socket {
+    return dial(() => this.#tls(options as ConnectionOptions));
   }
-}
-
-function configureIfSocket<Opened extends Duplex | null | undefined>(connection: Opened): Opened {
-  if (connection instanceof Socket) prepared(connection);
-  return connection;
 }

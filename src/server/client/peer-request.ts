@@ -1,15 +1,11 @@
 /** Sends one HTTP request to a member's peer port, and buffers the whole response. */
 
-import {
-  type ClientRequest,
-  type IncomingHttpHeaders,
-  type IncomingMessage,
-  request as startRequest,
-} from 'node:http';
+import { type ClientRequest, type IncomingHttpHeaders, type IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Scheduler, Timer } from '../../base/ports/scheduler.ts';
 import { Timeout } from '../../base/running-time.ts';
 import { parseMemberUrl } from '../../member/config/member-url.ts';
+import { startRequest } from '../platform/http-request.ts';
 import { realClock, realScheduler, socketTimeout } from '../platform/real-ports.ts';
 import { ClientError } from './errors.ts';
 import type { PeerAgents } from './peer-agents.ts';

@@ -6,7 +6,7 @@ import { connect, type OnReadOpts, type Socket } from 'node:net';
 import { messageOf } from '../../base/error-text.ts';
 import type { Logger } from '../../base/ports/logger.ts';
 import type { Timer } from '../../base/ports/scheduler.ts';
-import { DIALLING, prepared } from '../platform/dialling.ts';
+import { DIALLING, dial } from '../platform/dialling.ts';
 import type { Endpoint } from './endpoint.ts';
 import { EndpointHealth } from './endpoint-health.ts';
 import { withFewerPings } from './keep-alive.ts';
@@ -127,8 +127,8 @@ export class Subchannel {
     const { address, isSecure } = this.endpoint;
     const { tls } = this.#rules;
     const to = { ...address, ...DIALLING, ...options };
-    if (!(isSecure ?? tls !== undefined)) return prepared(connect(to));
-    return prepared((tls ?? defaultDialTls)({ ...to, ALPNProtocols: ['h2'] }).setNoDelay(true));
+    if (!(isSecure ?? tls !== undefined)) return dial(() => connect(to));
+    return dial(() => (tls ?? defaultDialTls)({ ...to, ALPNProtocols: ['h2'] }).setNoDelay(true));
   }
 
   #onState(transport: Transport, previous: TransportState): void {

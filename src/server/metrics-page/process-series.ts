@@ -7,6 +7,7 @@ import {
 } from 'node:perf_hooks';
 import { getHeapStatistics } from 'node:v8';
 import { PRODUCT_VERSION } from '../../member/cluster/release.ts';
+import { containedErrors } from '../platform/logging/contained-errors.ts';
 import {
   cpuSeconds,
   type ProcessFacts,
@@ -15,7 +16,14 @@ import {
 } from '../platform/process-facts.ts';
 import { shareInterval } from '../platform/shared-intervals.ts';
 import { goProcessSeries } from './go-series.ts';
-import { counter, gauge, infoGauge, type Series, type SeriesGroup } from './series.ts';
+import {
+  counter,
+  counterByLabel,
+  gauge,
+  infoGauge,
+  type Series,
+  type SeriesGroup,
+} from './series.ts';
 
 /**
  * What every program reports: its release, and `process_*`, `os_*` and some of `go_*`, with the names
@@ -28,6 +36,12 @@ export function processSeries(): SeriesGroup {
       facts = readProcessFacts();
     },
     series: [
+      counterByLabel(
+        'etcd_ts_contained_errors_total',
+        'Total number of internal errors that failed only a request, connection, task or thread.',
+        'scope',
+        () => containedErrors,
+      ),
       infoGauge(
         'etcd_ts_build_info',
         "Which release of etcd-ts is running. 1 for 'version' label with current release.",

@@ -48,7 +48,7 @@ export interface ClientListenerOptions {
   readonly reusesPort?: boolean;
   /** False for a listener that gets its connections from another one, by `adopt`. */
   readonly listens?: boolean;
-  /** Logs accept errors and unusable TLS files. */
+  /** Logs accept errors, unusable TLS files, and the exceptions that the HTTP/1 servers catch. */
   readonly logger: Logger;
   readonly rejections: RejectionLog;
   /** DNS resolver for verifying client addresses. Defaults to the system's. */
@@ -164,6 +164,7 @@ export class ClientListener {
   #attachHttp(http: HttpServer): void {
     this.#httpServers.push(http);
     http.on('request', this.#onRequest);
+    http.on('error', (error) => this.#options.logger.contained('request', error));
     limitLaterHeaders(http, this.#options.readHeaderTimeoutMs);
     for (const [socket, port] of this.#early) this.#detectProtocol(socket, port);
     this.#early.clear();

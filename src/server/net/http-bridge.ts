@@ -2,12 +2,7 @@
  * Proxies non-gRPC HTTP/2 requests to a `node:http` server, whose handlers speak only HTTP/1.1.
  * Each request gets an in-process connection, and the response is relayed to its HTTP/2 stream.
  */
-import {
-  type ClientRequest,
-  type Server as HttpServer,
-  request as httpRequest,
-  type IncomingMessage,
-} from 'node:http';
+import { type ClientRequest, type Server as HttpServer, type IncomingMessage } from 'node:http';
 import { copyBytes } from '../../base/bytes.ts';
 import { encodeHeaderBlock } from '../../http2/hpack/index.ts';
 import {
@@ -16,6 +11,7 @@ import {
   type RequestHead,
   type StreamUser,
 } from '../../http2/index.ts';
+import { startRequest } from '../platform/http-request.ts';
 import { type ConnectionOrigin, setOrigin } from './connection-origin.ts';
 import { encodeNonAscii } from './request-target.ts';
 import { SocketEnd, type SocketPair } from './socket-pair.ts';
@@ -81,14 +77,11 @@ class BridgedRequest implements StreamUser {
   /** Set when the stream has closed or the whole response is queued on it. */
   #isFinished = false;
 
-  /**
-   * Starts the request on `connection`, which is closed when the response is complete. Does not
-   * throw, since every request that passes HTTP/2 validation can be expressed in HTTP/1.1.
-   */
+  /** Starts the request on `connection`, which is closed when the response is complete. */
   constructor(stream: ResponseStream, head: RequestHead, hasBody: boolean, connection: SocketPair) {
     this.#stream = stream;
     this.#connection = connection;
-    this.#request = httpRequest({
+    this.#request = startRequest({
       method: head.method,
       path: encodeNonAscii(head.path),
       headers: requestFields(head, hasBody),

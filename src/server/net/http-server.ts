@@ -2,9 +2,10 @@
 import {
   createServer,
   type Server as HttpServer,
-  type IncomingMessage,
+  IncomingMessage,
   type RequestListener,
   type ServerOptions,
+  ServerResponse,
 } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
@@ -44,18 +45,39 @@ interface ParseError {
 /**
  * Makes a server that does not listen itself. It has no request or idle timeout, since a watch can
  * last for hours; TCP keepalive detects clients that are gone.
+ *
+ * An exception in a listener of the server, of a request or of a response destroys that connection,
+ * and the server emits it as `error`.
  */
 export function httpServer(
   onRequest: RequestListener,
   upgrades?: (request: IncomingMessage) => boolean,
 ): HttpServer {
+  const emitGuarded = (socket: Duplex | undefined, emit: () => boolean): boolean => {
+    try {
+      return emit();
+    } catch (error) {
+      socket?.destroy();
+      return server.emit('error', error);
+    }
+  };
   const options: ServerOptions = {
+    IncomingMessage: class extends IncomingMessage {
+      override emit(event: string, ...args: unknown[]): boolean {
+        return emitGuarded(this.socket, () => super.emit(event, ...args));
+      }
+    },
+    ServerResponse: class<Request extends IncomingMessage> extends ServerResponse<Request> {
+      override emit(event: string, ...args: unknown[]): boolean {
+        return emitGuarded(this.req.socket, () => super.emit(event, ...args));
+      }
+    },
     requestTimeout: 0,
     keepAliveTimeout: 0,
     maxHeaderSize: HTTP_HEADER_BYTES_MAX,
     ...(upgrades === undefined ? {} : { shouldUpgradeCallback: upgrades }),
   };
-  const server = createServer(options, (request, response) => {
+  const server: HttpServer = createServer(options, (request, response) => {
     if (!response.shouldKeepAlive) lingerAtClose(request);
     endAfterClient(request);
     onRequest(request, response);
@@ -65,13 +87,25 @@ export function httpServer(
     if (request.headers.expect === '') server.emit('request', request, response);
     else response.writeHead(417).end();
   });
-  // A listener for `clientError` would turn off Node's responses to all other errors.
   const emit = server.emit.bind(server) as (event: string, ...args: unknown[]) => boolean;
-  server.emit = (event: string, ...args: unknown[]) =>
-    (event === 'clientError' && reparse(server, args[0] as ParseError, args[1] as Socket)) ||
-    emit(event, ...args);
+  server.emit = (event: string, ...args: unknown[]) => {
+    if (event === 'error') return emit(event, ...args);
+    const socket = socketOf(args[event === 'clientError' ? 1 : 0]);
+    return emitGuarded(
+      socket,
+      // A listener for `clientError` would turn off Node's responses to all other errors.
+      () =>
+        (event === 'clientError' && reparse(server, args[0] as ParseError, socket as Socket)) ||
+        emit(event, ...args),
+    );
+  };
   // Otherwise Node ends a connection as soon as its client does.
   return Object.assign(server, { httpAllowHalfOpen: true });
+}
+
+/** The connection of an event's argument, which is a request or the connection itself. */
+function socketOf(argument: unknown): Duplex | undefined {
+  return argument instanceof IncomingMessage ? argument.socket : (argument as Duplex | undefined);
 }
 
 /**

@@ -3,12 +3,12 @@
  * together.
  */
 import type { Socket } from 'node:net';
-import type { Clock } from '../../base/ports/clock.ts';
 import type { Scheduler, Timer } from '../../base/ports/scheduler.ts';
 import {
   type ByteSink,
   Http2Connection,
   type Http2Options,
+  type Http2Ports,
   Http2Shared,
   type MemoryBudget,
   type StreamAcceptor,
@@ -18,8 +18,7 @@ import {
 /** Interval of the keepalive and timeout checks for all connections. */
 const TICK_MS = 1000;
 
-export interface Http2ServerPorts {
-  readonly clock: Clock;
+export interface Http2ServerPorts extends Http2Ports {
   readonly scheduler: Scheduler;
 }
 
@@ -31,8 +30,9 @@ export class Http2Server {
   /** Set when the server shuts down; called when the last connection is gone. */
   #onEmpty: (() => void) | undefined;
 
-  constructor(options: Http2Options, { clock, scheduler }: Http2ServerPorts, held?: MemoryBudget) {
-    this.#shared = new Http2Shared(options, { clock, scheduler }, held);
+  constructor(options: Http2Options, ports: Http2ServerPorts, held?: MemoryBudget) {
+    const { clock, scheduler } = ports;
+    this.#shared = new Http2Shared(options, ports, held);
     this.#scheduler = scheduler;
     this.#ticks = scheduler.every(TICK_MS, () => this.#tick(clock.monotonicMs()));
   }

@@ -69,7 +69,11 @@ export class ListeningPorts {
     this.#reusesPort = flags.socketReuse?.port === true;
     this.#http2 = new Http2Server(
       http2Options(flags),
-      { clock: realClock, scheduler: realScheduler },
+      {
+        clock: realClock,
+        scheduler: realScheduler,
+        onError: (error) => logger.contained('connection', error),
+      },
       held,
     );
   }

@@ -1,6 +1,10 @@
-/** etcd's peer transport, rafthttp: streams, pipeline POSTs and snapshots over HTTP/1.1. */
+/**
+ * etcd's peer transport, rafthttp: streams, pipeline POSTs and snapshots over HTTP/1.1. The methods
+ * that raft and apply call never throw.
+ */
 import { assert } from '../../base/assert.ts';
 import { BoundedLog } from '../../base/bounded-log.ts';
+import { guardedScheduler } from '../../base/guarded.ts';
 import type { MemberId } from '../../base/ids.ts';
 import type { Clock } from '../../base/ports/clock.ts';
 import type { Logger } from '../../base/ports/logger.ts';
@@ -11,7 +15,6 @@ import type {
 } from '../../base/ports/peer-transport.ts';
 import type { Scheduler } from '../../base/ports/scheduler.ts';
 import { hexId } from '../../member/cluster/member.ts';
-import { ConfigError } from '../../member/config/errors.ts';
 import type { MemberUrl } from '../../member/config/member-url.ts';
 import { type Message, MessageType } from '../../pb/index.ts';
 import { DeferredEvents } from './deferred-events.ts';
@@ -63,7 +66,8 @@ export class HttpPeerTransport implements PeerTransport<Message> {
 
   constructor(options: PeerTransportOptions, ports: PeerTransportPorts) {
     const { memberId, clusterId, peerURLs, dialTimeoutMs, tls } = options;
-    const { clock, scheduler, logger } = ports;
+    const { clock, logger } = ports;
+    const scheduler = guardedScheduler(ports.scheduler, (error) => logger.contained('peer', error));
     this.identity = { memberId, clusterId, peerURLs };
     this.#ports = ports;
     this.#client = new PeerClient({ dialTimeoutMs, tls }, scheduler);
@@ -121,11 +125,28 @@ export class HttpPeerTransport implements PeerTransport<Message> {
       if (type === MessageType.MsgAppResp && (lastResponses?.get(to) ?? message) !== message)
         continue;
       if (type === MessageType.MsgApp) this.meters.appendsSent++;
-      const peer = this.#peers.get(to);
-      if (peer === undefined) this.#sendToRemote(message);
-      else peer.send(message);
+      try {
+        const peer = this.#peers.get(to);
+        if (peer === undefined) this.#sendToRemote(message);
+        else peer.send(message);
+      } catch (error) {
+        this.#contain(to, error);
+        if (type === MessageType.MsgSnap) this.#events.snapshotSent(to, false);
+      }
     }
-    for (const peer of this.#peers.values()) peer.flush();
+    for (const peer of this.#peers.values()) {
+      try {
+        peer.flush();
+      } catch (error) {
+        this.#contain(peer.id, error);
+      }
+    }
+  }
+
+  /** To raft, a bug in the transport is a lost message, which it sends again. */
+  #contain(id: MemberId, error: unknown): void {
+    this.#ports.logger.contained('peer', error, { 'remote-peer-id': hexId(id) });
+    this.#events.unreachable(id);
   }
 
   /** See `StreamRequests.call`. */
@@ -140,32 +161,34 @@ export class HttpPeerTransport implements PeerTransport<Message> {
 
   addPeer(id: MemberId, urls: readonly string[]): void {
     if (this.#isStopped || this.#peers.has(id) || id === this.identity.memberId) return;
-    const parsed = this.#parseUrls(id, urls);
-    if (parsed === undefined) return;
-    this.#remotes.get(id)?.stop();
-    this.#remotes.delete(id);
-    this.#peers.set(id, new Peer(this.#viewOf(id), parsed, this.#context));
-    this.#logPeerAdded('added remote peer', id, urls);
+    this.#withUrls(id, urls, (parsed) => {
+      this.#remotes.get(id)?.stop();
+      this.#remotes.delete(id);
+      this.#peers.set(id, new Peer(this.#viewOf(id), parsed, this.#context));
+      this.#logPeerAdded('added remote peer', id, urls);
+    });
   }
 
   addRemote(id: MemberId, urls: readonly string[]): void {
     if (this.#isStopped || id === this.identity.memberId || this.#ports.isRemoved(id)) return;
     if (this.hasPeer(id) || this.#remotes.has(id) || this.#remotes.size >= REMOTES_MAX) return;
-    const parsed = this.#parseUrls(id, urls);
-    if (parsed === undefined) return;
-    this.#remotes.set(id, new Remote(this.#viewOf(id), parsed, this.#context));
-    this.#logPeerAdded('added new remote peer', id, urls);
+    this.#withUrls(id, urls, (parsed) => {
+      this.#remotes.set(id, new Remote(this.#viewOf(id), parsed, this.#context));
+      this.#logPeerAdded('added new remote peer', id, urls);
+    });
   }
 
   updatePeer(id: MemberId, urls: readonly string[]): void {
     const peer = this.#peers.get(id);
-    const parsed = this.#parseUrls(id, urls);
-    if (peer === undefined || parsed === undefined) return;
-    peer.update(parsed);
-    this.#ports.logger.info('updated remote peer', {
-      'local-member-id': hexId(this.identity.memberId),
-      'updated-remote-peer-id': hexId(id),
-      'updated-remote-peer-urls': urls,
+    // A member that had no valid URL has not been added.
+    if (peer === undefined) return this.addPeer(id, urls);
+    this.#withUrls(id, urls, (parsed) => {
+      peer.update(parsed);
+      this.#ports.logger.info('updated remote peer', {
+        'local-member-id': hexId(this.identity.memberId),
+        'updated-remote-peer-id': hexId(id),
+        'updated-remote-peer-urls': urls,
+      });
     });
   }
 
@@ -173,7 +196,10 @@ export class HttpPeerTransport implements PeerTransport<Message> {
     const peer = this.#peers.get(id);
     if (peer === undefined) return;
     this.#peers.delete(id);
-    const stopped: Promise<void> = peer.stop().finally(() => this.#stopping.delete(stopped));
+    const stopped: Promise<void> = peer
+      .stop()
+      .catch((error: unknown) => this.#contain(id, error))
+      .finally(() => this.#stopping.delete(stopped));
     this.#stopping.add(stopped);
     this.#ports.logger.info('removed remote peer', {
       'local-member-id': hexId(this.identity.memberId),
@@ -247,19 +273,22 @@ export class HttpPeerTransport implements PeerTransport<Message> {
     return { id, status, counters, boundedLog };
   }
 
-  /** Returns undefined for invalid URLs, since those of a remote come from an untrusted header. */
-  #parseUrls(id: MemberId, urls: readonly string[]): readonly MemberUrl[] | undefined {
+  /** Calls `use` with the valid URLs, if there are any. They come from a header, or from any raft log. */
+  #withUrls(
+    id: MemberId,
+    urls: readonly string[],
+    use: (urls: readonly MemberUrl[]) => void,
+  ): void {
     try {
       const parsed = parsePeerUrls(urls);
-      if (parsed.length > 0) return parsed;
+      if (parsed.length === 0 || parsed.length < urls.length) {
+        const fields = { 'remote-peer-id': hexId(id), 'remote-peer-urls': urls };
+        this.#ports.logger.warn('ignored the invalid URLs of a remote peer', fields);
+      }
+      if (parsed.length > 0) use(parsed);
     } catch (error) {
-      if (!(error instanceof ConfigError)) throw error;
+      this.#contain(id, error);
     }
-    this.#ports.logger.warn('ignored the invalid URLs of a remote peer', {
-      'remote-peer-id': hexId(id),
-      'remote-peer-urls': urls,
-    });
-    return undefined;
   }
 
   #logPeerAdded(message: string, id: MemberId, urls: readonly string[]): void {

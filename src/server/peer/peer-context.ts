@@ -52,8 +52,13 @@ export function requestHeaders(identity: PeerIdentity): Record<string, string | 
   return {
     'X-Etcd-Cluster-Id': hexId(identity.clusterId),
     'X-Min-Cluster-Version': PEER_CLUSTER_VERSION_MIN,
-    'X-Peerurls': identity.peerURLs.join(','),
+    'X-Peerurls': identity.peerURLs.join(',').replace(/[^ -~]+/g, percentEncoded),
     'X-Server-From': hexId(identity.memberId),
     'X-Server-Version': ETCD_VERSION,
   };
+}
+
+/** As etcd prints a URL. A header cannot hold other characters than Latin-1. */
+function percentEncoded(text: string): string {
+  return encodeURIComponent(text.toWellFormed());
 }

@@ -1,5 +1,6 @@
-/** Socket options for all outgoing TCP connections. */
-import type { Socket } from 'node:net';
+/** Opens outgoing connections, all with the same socket options. */
+import { connect, type Socket } from 'node:net';
+import { CodedError } from '../../base/coded-error.ts';
 import { messageOf } from '../../base/error-text.ts';
 import { sharedLookup } from './dns/shared-lookup.ts';
 
@@ -26,8 +27,38 @@ export const DIALLING = {
   autoSelectFamilyAttemptTimeout: ADDRESS_TIMEOUT_MS,
 } as const;
 
-/** Adds TCP keepalive and readable errors to a socket created with {@link DIALLING}; returns it. */
-export function prepared<S extends Socket>(socket: S): S {
+/** Node.js has rejected an address or a request without trying it, such as for a port of 88777. */
+export class DialError extends CodedError<'DIAL_INVALID'> {
+  override readonly name = 'DialError';
+
+  constructor(cause: unknown) {
+    super('DIAL_INVALID', `failed to dial: ${messageOf(cause)}`, { cause });
+  }
+}
+
+/**
+ * The socket that `open` creates with {@link DIALLING}, with TCP keepalive and readable errors. Never
+ * throws: an address that cannot be dialled fails through the `error` event, like one that is down.
+ */
+export function dial(open: () => Socket): Socket {
+  try {
+    return prepared(open());
+  } catch (error) {
+    return failingSocket(error);
+  }
+}
+
+/** A socket that is connecting, and then fails because of `cause`. It reaches no network. */
+export function failingSocket(cause: unknown): Socket {
+  const error = cause instanceof CodedError ? cause : new DialError(cause);
+  return connect({
+    host: 'invalid',
+    port: 1,
+    lookup: (_name, _options, done) => setImmediate(done, error, ''),
+  });
+}
+
+function prepared(socket: Socket): Socket {
   // Not the option `keepAlive`, which makes an agent pool its connections.
   socket.once('connect', () => socket.setKeepAlive(true, TCP_KEEPALIVE_MS));
   // If all addresses fail, Node emits an AggregateError with an empty message.

@@ -4,6 +4,7 @@
  */
 
 import { performance } from 'node:perf_hooks';
+import { guarded } from '../../base/guarded.ts';
 import { PauseDetector } from '../../base/pause-detector.ts';
 import type { Timer } from '../../base/ports/scheduler.ts';
 import { cpuSeconds } from './process-facts.ts';
@@ -68,8 +69,15 @@ function runDueTasks(): void {
   for (const interval of intervals) {
     if (nowMs < interval.dueMs - STEP_MS / 2) continue;
     interval.dueMs = nowMs + interval.periodMs;
-    interval.task();
+    guarded(interval.task, throwLater);
   }
+}
+
+/** The exception of one task must not keep the others, such as raft's tick, from running. */
+function throwLater(error: unknown): void {
+  process.nextTick(() => {
+    throw error;
+  });
 }
 
 function greatestCommonDivisor(a: number, b: number): number {

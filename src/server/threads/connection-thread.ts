@@ -7,7 +7,7 @@ import type { Socket } from 'node:net';
 import type { Worker } from 'node:worker_threads';
 import { defined } from '../../base/assert.ts';
 import { lengthOf } from '../../base/chunks.ts';
-import { messageOf } from '../../base/error-text.ts';
+import { guardedCallback, guardedScheduler } from '../../base/guarded.ts';
 import type { Logger } from '../../base/ports/logger.ts';
 import { responsePages } from '../../base/response-pages.ts';
 import { type RelayedTable, RelayServer, type SharedMessages } from '../../grpc/index.ts';
@@ -18,7 +18,6 @@ import { setOrigin } from '../net/connection-origin.ts';
 import type { ConnectionTable } from '../net/connection-table.ts';
 import { stopThread } from '../platform/native-calls.ts';
 import { realClock, realScheduler } from '../platform/real-ports.ts';
-import { ThreadError } from '../platform/workers/thread-error.ts';
 import { startThread } from '../platform/workers/thread-start.ts';
 import { WorkerScript } from '../platform/workers/worker-script.ts';
 import { PortSocket } from './port-socket.ts';
@@ -40,7 +39,7 @@ const START_WAIT_MS = 3000;
 /**
  * Only a `running` thread has been passed sockets. A `starting` one is assigned connections, which
  * the main thread holds for it. A `late` one is still starting after {@link START_WAIT_MS}, and is
- * assigned none until it runs. A failure is fatal to the member only in `running`.
+ * assigned none until it runs. Only a failure in `running` loses connections.
  */
 type Phase = 'starting' | 'late' | 'running' | 'closed';
 
@@ -60,8 +59,8 @@ export interface ConnectionThreadPorts {
   readonly onStartFailure: (error: unknown) => void;
   /** Takes back an unread connection that was held for this thread, to be served elsewhere. */
   readonly giveBack: (socket: Socket, point: number) => void;
-  /** Called if a running thread throws or exits; its connections are lost. */
-  readonly fatal: (error: unknown) => void;
+  /** Called once a running thread has thrown or exited. Its connections are lost, and its calls cancelled. */
+  readonly onLost: (error: unknown) => void;
 }
 
 export class ConnectionThread {
@@ -72,6 +71,11 @@ export class ConnectionThread {
   readonly #sender = new SocketSender();
   readonly #connections = new Int32Array(new SharedArrayBuffer(4));
   readonly #relay: RelayServer;
+  readonly #held: MemoryBudget;
+  /** The bytes of the batches that have been posted, which the thread releases when it receives them. */
+  #postedBytes = 0;
+  /** Why the main thread has terminated the running worker. */
+  #failure: unknown;
   readonly #closed = new AbortController();
   /** Undefined until the thread has started. */
   #worker: Worker | undefined;
@@ -84,6 +88,7 @@ export class ConnectionThread {
   /** Connections that stay on the main thread, unread, until the thread is running. */
   readonly #heldSockets: (readonly [socket: Socket, point: number])[] = [];
   #phase: Phase = 'starting';
+  #hasExited = false;
 
   /** Starts the worker. That fails if the script has changed, or the OS cannot create a thread. */
   constructor(
@@ -93,12 +98,15 @@ export class ConnectionThread {
     this.number = data.number;
     this.#ports = ports;
     // A batch is charged to the budget until the thread receives it and accounts for its responses.
-    const held = new MemoryBudget(data.config.memory.shares.clientBuffers, data.held);
+    this.#held = new MemoryBudget(data.config.memory.shares.clientBuffers, data.held);
     this.#relay = new RelayServer(ports.table, RELAYED_METADATA, {
       clock: realClock,
-      scheduler: realScheduler,
+      scheduler: guardedScheduler(realScheduler, this.#terminate),
       post: (batch, chunks) => {
-        held.add(batch.length + (chunks === undefined ? 0 : lengthOf(chunks)), true);
+        if (this.#hasExited) return;
+        const bytes = batch.length + (chunks === undefined ? 0 : lengthOf(chunks));
+        this.#held.add(bytes, true);
+        this.#postedBytes += bytes;
         const worker = defined(this.#worker, 'a thread must be started before it relays calls');
         postBatch(worker, batch, chunks);
       },
@@ -112,10 +120,10 @@ export class ConnectionThread {
       connections: this.#connections,
     };
     const { promise: exited, resolve: onExit } = Promise.withResolvers<unknown>();
-    this.#exited = exited.then((cause) => this.#fail(cause));
+    this.#exited = exited.then((cause) => this.#onExit(cause));
     const connected = Promise.all([this.#start(workerData, onExit), this.#sender.connected]).then(
       () => this.#run(),
-      (error: unknown) => this.#fail(error),
+      (error: unknown) => this.#failStart(error),
     );
     this.started = Promise.race([connected, this.#exited]);
     setTimeout(() => this.#markLate(), START_WAIT_MS).unref();
@@ -179,10 +187,11 @@ export class ConnectionThread {
     // V8's limit covers three semi-spaces rather than two: the third is for large objects.
     const youngGenerationMb = (1.5 * workerData.config.memory.shares.youngGeneration) / 2 ** 20;
     const plan = { name: `connections ${this.number}`, workerData, youngGenerationMb };
-    const onMessage = (message: ArrayBuffer | FromThread): void => {
+    const onMessage = guardedCallback((message: ArrayBuffer | FromThread) => {
+      if (this.#failure !== undefined) return;
       if (message instanceof ArrayBuffer) this.#relay.receive(new Uint8Array(message));
       else this.#receive(message);
-    };
+    }, this.#terminate);
     this.#worker = await startThread(SCRIPT, plan, {
       onMessage,
       onExit,
@@ -214,6 +223,8 @@ export class ConnectionThread {
     switch (message.kind) {
       case 'log':
         return loggers[message.caller][message.level](message.text, message.fields);
+      case 'contained':
+        return loggers['etcd-ts'].contained(message.scope, message.error, message.fields);
       case 'pages':
         for (const page of message.pages) responsePages.takeBack(page);
         return;
@@ -238,12 +249,27 @@ export class ConnectionThread {
     if (this.#worker !== undefined) void stopThread(this.#worker);
   }
 
-  #fail(cause: unknown): void {
+  /** After an exception, the two ends of the relay may disagree about which call an ID names. */
+  readonly #terminate = (error: unknown): void => {
+    this.#failure ??= error;
+    this.#stopWorker();
+  };
+
+  #onExit(cause: unknown): void {
+    this.#hasExited = true;
+    if (this.#phase !== 'running') return this.#failStart(cause);
+    this.#phase = 'closed';
+    this.#sender.close();
+    this.#relay.close();
+    this.#held.add(-this.#postedBytes, true);
+    this.#held.releaseThread(this.number);
+    for (const resolve of this.#countWaiters.splice(0)) resolve();
+    for (const resolve of this.#listWaiters.splice(0)) resolve([]);
+    this.#ports.onLost(this.#failure ?? cause);
+  }
+
+  #failStart(cause: unknown): void {
     if (this.#phase === 'closed') return;
-    if (this.#phase === 'running')
-      return this.#ports.fatal(
-        new ThreadError(`a connection thread failed: ${messageOf(cause)}`, cause),
-      );
     void this.close(0);
     this.#ports.onStartFailure(cause);
     this.#releaseSockets(this.#ports.giveBack);

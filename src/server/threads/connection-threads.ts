@@ -7,6 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { SharedMessages } from '../../grpc/index.ts';
 import type { Config } from '../../member/config/config.ts';
 import type { Member } from '../../member/runtime/member.ts';
+import type { SharedMember } from '../../member/runtime/state/thread-mirror.ts';
 import type { ClientRow } from '../../pb/index.ts';
 import { counter, type SeriesGroup } from '../metrics-page/series.ts';
 import type { ClientPortFacts, ClientThreads } from '../net/member-listeners.ts';
@@ -27,10 +28,15 @@ const COUNTS_MS = 1000;
 export interface ConnectionThreadsPorts
   extends Omit<
       ConnectionThreadPorts,
-      'shared' | 'http' | 'onCounts' | 'onStartFailure' | 'giveBack'
+      'shared' | 'http' | 'onCounts' | 'onStartFailure' | 'onLost' | 'giveBack'
     >,
     CallMeters {
   readonly member: Pick<Member, 'shared' | 'store'>;
+}
+
+interface SharedByThreads {
+  readonly member: SharedMember;
+  readonly messages: SharedMessages;
 }
 
 /**
@@ -43,7 +49,9 @@ export class ConnectionThreads implements ClientThreads {
   readonly #count: number;
   /** The threads that are running or starting. One that fails to start is not started again. */
   #threads: readonly ConnectionThread[] = [];
-  #hasStarted = false;
+  /** The numbers of the threads that the next connection starts: first all, then those that were lost. */
+  readonly #missing: number[];
+  #shared: SharedByThreads | undefined;
   /** Open connections that count against {@link MAIN_THREAD_CONNECTIONS_MAX}. */
   #onMainThread = 0;
   #reads = 0;
@@ -56,6 +64,7 @@ export class ConnectionThreads implements ClientThreads {
     this.#config = config;
     this.#ports = ports;
     this.#count = requested > 0 && canPassSockets() ? requested : 0;
+    this.#missing = Array.from({ length: this.#count }, (_, at) => at + 1);
     if (configured === 'auto' || this.#count === configured) return;
     const facts = { system: process.platform, 'node-version': process.version };
     ports.loggers['etcd-ts'].warn('--connection-threads has no effect on this system', facts);
@@ -64,7 +73,7 @@ export class ConnectionThreads implements ClientThreads {
   /** Starts a fixed number of threads, and resolves when each is running or has failed to start. */
   async open(port: ClientPortFacts): Promise<void> {
     if (this.#config.connectionThreads === 'auto' || this.#count === 0) return;
-    await Promise.all(this.#startOnce(port).map(({ started }) => started));
+    await Promise.all(this.#startMissing(port).map(({ started }) => started));
   }
 
   /**
@@ -82,7 +91,7 @@ export class ConnectionThreads implements ClientThreads {
       socket.once('close', () => this.#onMainThread--);
       return false;
     }
-    const threads = this.#startOnce(port).filter(({ takesConnections }) => takesConnections);
+    const threads = this.#startMissing(port).filter(({ takesConnections }) => takesConnections);
     if (threads.length === 0) return false;
     threads
       .reduce((best, thread) => (thread.connections < best.connections ? thread : best))
@@ -151,51 +160,55 @@ export class ConnectionThreads implements ClientThreads {
     };
   }
 
-  #startOnce({ http, held, certificate, giveBack }: ClientPortFacts): readonly ConnectionThread[] {
-    if (this.#hasStarted) return this.#threads;
-    this.#hasStarted = true;
-    const { member, loggers, table, writeAudit, onHandlerError, fatal, connections } = this.#ports;
-    const threads = this.#count;
-    loggers['etcd-ts'].info('starting connection threads', { threads });
-    const { sharedRows, youngGeneration } = this.#config.memory.shares;
-    presizeYoungGenerations(youngGeneration);
-    const shared = member.shared.open(sharedRows);
-    const data = { config: this.#config, member: shared, held, certificate, threads };
-    const messages = new SharedMessages();
-    const onCounts: ConnectionThreadPorts['onCounts'] = (counts, reads) => {
-      addCounts(this.#ports, counts);
-      // Fast-path reads bypass the store, but must count in `etcd_mvcc_range_total`.
-      member.store.counters.ranges += reads;
-      this.#reads += reads;
-    };
-    for (let number = 1; number <= threads; number++) {
-      const onStartFailure = (error: unknown): void => {
+  #startMissing(port: ClientPortFacts): readonly ConnectionThread[] {
+    if (this.#missing.length === 0) return this.#threads;
+    const logger = this.#ports.loggers['etcd-ts'];
+    logger.info('starting connection threads', { threads: this.#missing.length });
+    for (const number of this.#missing.splice(0)) {
+      const forget = (): void => {
         this.#threads = this.#threads.filter((thread) => thread.number !== number);
+      };
+      const onStartFailure = (error: unknown): void => {
+        forget();
         const fields = { thread: number, error };
-        loggers['etcd-ts'].warn('failed to start a connection thread; serving without it', fields);
+        logger.warn('failed to start a connection thread; serving without it', fields);
+      };
+      const onLost = (error: unknown): void => {
+        forget();
+        this.#missing.push(number);
+        logger.contained('thread', error, { thread: number });
       };
       try {
-        const thread = new ConnectionThread(
-          { ...data, number },
-          {
-            table,
-            shared: messages,
-            http,
-            connections,
-            loggers,
-            writeAudit,
-            onCounts,
-            onHandlerError,
-            giveBack,
-            fatal,
-            onStartFailure,
-          },
-        );
-        this.#threads = [...this.#threads, thread];
+        this.#threads = [...this.#threads, this.#start(number, port, { onStartFailure, onLost })];
       } catch (error) {
         onStartFailure(error);
       }
     }
     return this.#threads;
+  }
+
+  #start(
+    number: number,
+    { http, held, certificate, giveBack }: ClientPortFacts,
+    onFailure: Pick<ConnectionThreadPorts, 'onStartFailure' | 'onLost'>,
+  ): ConnectionThread {
+    const config = this.#config;
+    const { member, messages: shared } = (this.#shared ??= this.#openShared());
+    const onCounts: ConnectionThreadPorts['onCounts'] = (counts, reads) => {
+      addCounts(this.#ports, counts);
+      // Fast-path reads bypass the store, but must count in `etcd_mvcc_range_total`.
+      this.#ports.member.store.counters.ranges += reads;
+      this.#reads += reads;
+    };
+    return new ConnectionThread(
+      { config, member, held, certificate, threads: this.#count, number },
+      { ...this.#ports, ...onFailure, shared, http, onCounts, giveBack },
+    );
+  }
+
+  #openShared(): SharedByThreads {
+    const { sharedRows, youngGeneration } = this.#config.memory.shares;
+    presizeYoungGenerations(youngGeneration);
+    return { member: this.#ports.member.shared.open(sharedRows), messages: new SharedMessages() };
   }
 }

@@ -4,11 +4,11 @@
  * two fast paths and the relay to the main thread.
  */
 import { MessageChannel, workerData } from 'node:worker_threads';
-import { InvariantError } from '../../base/assert.ts';
 import { REPEATED_LINES_MAX } from '../../base/bounded-log.ts';
 import { type Chunks, lengthOf } from '../../base/chunks.ts';
 import { messageOf } from '../../base/error-text.ts';
-import type { LogFields, Logger } from '../../base/ports/logger.ts';
+import { guardedScheduler } from '../../base/guarded.ts';
+import type { LineLevel, LogFields, Logger } from '../../base/ports/logger.ts';
 import { CallCounters, CallForwarder, GrpcServer } from '../../grpc/index.ts';
 import { MemoryBudget } from '../../http2/index.ts';
 import { ClientRequests } from '../../member/api/client-requests.ts';
@@ -76,17 +76,13 @@ const fastPathPorts = { member, main, clock, scheduler, requests, ranges };
 const reads = new ThreadReads(config, fastPathPorts);
 const grpc = new GrpcServer(threadTable(reads, config, fastPathPorts), config, {
   clock,
-  scheduler,
+  scheduler: guardedScheduler(scheduler, (error) => logger.contained('task', error)),
   counters,
   gzip: nodeGzip,
   record: records.record,
   returnPages: (pages) =>
     parent.postMessage({ kind: 'pages', pages } satisfies FromThread, transferAll(pages)),
-  onHandlerError: (error, path) => {
-    logger.error('a request handler failed', { path, error });
-    // Rethrown outside the handler's try block, so that the worker dies and the member exits.
-    if (error instanceof InvariantError) scheduler.defer(() => crash(error));
-  },
+  onHandlerError: (error, path) => logger.contained('request', error, { path }),
 });
 const held = new MemoryBudget(config.memory.shares.clientBuffers, data.held, data.number);
 const ports = new ListeningPorts(config, logger, held);
@@ -172,10 +168,6 @@ async function close(graceMs: number): Promise<void> {
   send({ kind: 'closed' });
 }
 
-function crash(error: Error): never {
-  throw error;
-}
-
 function send(message: FromThread): void {
   parent.postMessage(message);
 }
@@ -183,7 +175,7 @@ function send(message: FromThread): void {
 /** A logger that sends its lines to the main thread. Errors in fields are sent as their text. */
 function loggerOf(caller: 'etcd-ts' | 'rpc'): Logger {
   const at =
-    (level: keyof Logger) =>
+    (level: LineLevel) =>
     (text: string, given: LogFields = {}): void => {
       const plain = Object.entries(given).map(
         ([name, value]) => [name, value instanceof Error ? messageOf(value) : value] as const,
@@ -191,5 +183,7 @@ function loggerOf(caller: 'etcd-ts' | 'rpc'): Logger {
       send({ kind: 'log', caller, level, text, fields: Object.fromEntries(plain) });
     };
   const [debug, info, warn] = [at('debug'), at('info'), at('warn')];
-  return { debug, info, warn, error: at('error'), fatal: at('fatal') };
+  const contained: Logger['contained'] = (scope, error, fields) =>
+    send({ kind: 'contained', scope, error, fields });
+  return { debug, info, warn, error: at('error'), fatal: at('fatal'), contained };
 }

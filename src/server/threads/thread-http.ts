@@ -3,18 +3,14 @@
  * server. All other routes (health, metrics, debug, v2) need the member, and are proxied to the
  * main thread.
  */
-import {
-  type Server as HttpServer,
-  request as httpRequest,
-  type IncomingMessage,
-  type ServerResponse,
-} from 'node:http';
+import { type Server as HttpServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import { type Duplex, pipeline } from 'node:stream';
 import { type ApiPorts, apiHttpServer } from '../http/client-http.ts';
 import { type ConnectionOrigin, originOf } from '../net/connection-origin.ts';
 import { readFirst } from '../net/first-bytes.ts';
 import { HTTP_HEADER_BYTES_MAX, tunnel } from '../net/http-server.ts';
+import { startRequest } from '../platform/http-request.ts';
 
 /** Opens a connection to the main thread's HTTP server, which treats it as coming from `origin`. */
 export type DialMainThread = (origin: ConnectionOrigin) => Duplex;
@@ -45,7 +41,7 @@ export function threadHttpServer(ports: ApiPorts, dial: DialMainThread): HttpSer
 /** Proxies one request to the main thread, over a connection of its own. */
 function forward(request: IncomingMessage, response: ServerResponse, dial: DialMainThread): void {
   const main = dial(originOf(request.socket));
-  const upstream = httpRequest({
+  const upstream = startRequest({
     method: request.method,
     path: request.url,
     headers: forwardedHeaders(request),

@@ -4,7 +4,7 @@
  */
 import type { MessagePort, Transferable } from 'node:worker_threads';
 import type { Chunks } from '../../base/chunks.ts';
-import type { LogFields, Logger } from '../../base/ports/logger.ts';
+import type { ErrorScope, LineLevel, LogFields } from '../../base/ports/logger.ts';
 import type { RelayPlan } from '../../grpc/index.ts';
 import type { Config } from '../../member/config/config.ts';
 import type { CertificateFiles } from '../../member/config/tls/tls-config.ts';
@@ -49,7 +49,7 @@ export type ToThread =
 
 /**
  * `counts` carries metric deltas, and in `reads` the reads served on the fast path. `http` opens a
- * `PortSocket` to the main thread's HTTP server. `audit` and `log` carry lines for the main thread
+ * `PortSocket` to the main thread's HTTP server. `audit`, `log` and `contained` carry lines for the main thread
  * to write. `pages` returns the pages of responses that have been sent. After `closed`, the main thread terminates the worker.
  */
 export type FromThread =
@@ -66,9 +66,15 @@ export type FromThread =
   | {
       readonly kind: 'log';
       readonly caller: 'etcd-ts' | 'rpc';
-      readonly level: keyof Logger;
+      readonly level: LineLevel;
       readonly text: string;
       readonly fields: LogFields;
+    }
+  | {
+      readonly kind: 'contained';
+      readonly scope: ErrorScope;
+      readonly error: unknown;
+      readonly fields: LogFields | undefined;
     }
   | { readonly kind: 'closed' };
 

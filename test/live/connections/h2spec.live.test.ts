@@ -15,6 +15,7 @@ import { describe, it } from 'node:test';
 import { promisify } from 'node:util';
 import { Http2Server } from '../../../src/server/net/http2-server.ts';
 import { realClock, realScheduler } from '../../../src/server/platform/real-ports.ts';
+import { failTest } from '../../support/contained-errors.ts';
 import { HELLO_ACCEPTOR } from '../../support/core/http2/hello-acceptor.ts';
 import { HTTP2_OPTIONS } from '../../support/core/http2/http2-options.ts';
 import { skipWithout } from '../../support/prerequisites.ts';
@@ -49,7 +50,11 @@ async function listHttp2Cases(): Promise<string[]> {
 describe('h2spec', { skip: skipReason() }, () => {
   it('H2-I7 generic, http2, hpack, strict -> all pass, except the listed deviations', async () => {
     const cases = ['generic', 'hpack', ...(await listHttp2Cases())];
-    const server = new Http2Server(HTTP2_OPTIONS, { clock: realClock, scheduler: realScheduler });
+    const server = new Http2Server(HTTP2_OPTIONS, {
+      clock: realClock,
+      scheduler: realScheduler,
+      onError: failTest,
+    });
     const listener = createServer((socket) => server.injectConnection(socket, HELLO_ACCEPTOR));
     listener.listen(0, '127.0.0.1');
     await once(listener, 'listening');

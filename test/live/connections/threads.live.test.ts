@@ -256,21 +256,46 @@ describe('connection threads', () => {
     assert.match(text, /"created":true.*\n\{"error":\{"code":14,/);
   });
 
-  it('THREAD-I3: a thread crashes -> the member exits with 1, and logs why', async (t) => {
+  it('THREAD-I3: a thread crashes -> only its connections and their calls end, and it is replaced', async (t) => {
     const member = await startWith(
       t,
-      `
-      const { workerData } = require('node:worker_threads');
-      if (workerData?.number === 2) setInterval(() => {
-        if (require('node:fs').existsSync(__dirname + '/die')) throw new RangeError('on purpose');
-      }, 20);`,
+      inThreads(
+        'n === 2',
+        `setInterval(() => {
+          try { require('node:fs').unlinkSync(__dirname + '/die') } catch { return }
+          throw new RangeError('on purpose');
+        }, 20)`,
+      ),
       THREE,
     );
+    member.expectsContainedErrors = true;
+    const key = Buffer.from('k');
+    const metrics = async () => (await fetch(`http://${member.endpoint}/metrics`)).text();
+    const metric = async (name: string) =>
+      Number((await metrics()).split(`\n${name} `)[1]?.split('\n')[0]);
+    const open = (count: number) =>
+      Promise.all(Array.from({ length: count }, (_, id) => watch(t, member, key, id)));
+    const watchers = await open(9);
     writeFileSync(join(member.folder, 'die'), '');
-    assert.equal(await member.exited, 1);
     await untilLogged(
       member,
-      /"the member failed","error":"a connection thread failed: on purpose/,
+      /"scope":"thread","thread":2,"error":"on purpose","stacktrace":"RangeError/,
     );
+    assert.equal(await metric('etcd_ts_contained_errors_total{scope="thread"}'), 1);
+    const left = await metric('etcd_debugging_mvcc_watcher_total');
+    assert.ok(left >= 5 && left < 9, `${left} watchers are left`);
+    await until('thread 2 runs again', async () => {
+      watchers.push(...(await open(1)));
+      return (await metric('etcd_ts_thread_connections{thread="2"}')) > 1;
+    });
+    const served = await metric('etcd_debugging_mvcc_watcher_total');
+    const client = grpcClient(member.endpoint);
+    t.after(() => client.close());
+    await call(client, PUT, { key, value: randomBytes(4096) });
+    await until(
+      'the other watchers have the event',
+      () => watchers.filter(({ values }) => values.length === 1).length === served,
+    );
+    assert.equal(await member.stop(), -15);
   });
 });

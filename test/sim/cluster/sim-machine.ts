@@ -488,7 +488,10 @@ export class SimMachine {
     const { trace } = this.#ports.network;
     const line = (message: string): void => trace.note(`${this.name} ${message}`);
     const silent = (): void => undefined;
-    return { debug: silent, info: line, warn: line, error: line, fatal: line };
+    // The run must fail at a bug that a member would survive.
+    const contained: Logger['contained'] = (_scope, error) =>
+      this.#ports.events.failed(`${this.name} contained an error`, error);
+    return { debug: silent, info: line, warn: line, error: line, fatal: line, contained };
   }
 }
 

@@ -1,14 +1,18 @@
 /** A log that keeps its lines. */
 import type { LogFields, Logger } from '../../../src/base/ports/logger.ts';
+import { type ErrorScope, type LineLevel } from '../../../src/base/ports/logger.ts';
+import { failTest } from '../contained-errors.ts';
 
 interface LogLine {
-  readonly level: keyof Logger;
+  readonly level: LineLevel;
   readonly message: string;
   readonly fields: LogFields;
 }
 
 export class RecordingLogger implements Logger {
   readonly lines: LogLine[] = [];
+  /** A contained error fails the test, unless the test has set this to collect them. */
+  containedErrors: { scope: ErrorScope; error: unknown }[] | undefined;
 
   debug(message: string, fields: LogFields = {}): void {
     this.lines.push({ level: 'debug', message, fields });
@@ -28,6 +32,11 @@ export class RecordingLogger implements Logger {
 
   fatal(message: string, fields: LogFields = {}): void {
     this.lines.push({ level: 'fatal', message, fields });
+  }
+
+  contained(scope: ErrorScope, error: unknown): void {
+    if (this.containedErrors === undefined) failTest(error);
+    else this.containedErrors.push({ scope, error });
   }
 
   /** The `error` fields of what was warned of, as texts. */

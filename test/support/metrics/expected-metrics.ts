@@ -155,6 +155,7 @@ export const OWN: Readonly<Record<string, SeriesShape>> = {
   etcd_ts_build_info: ['gauge', 'version'],
   etcd_ts_certificate_expiry_timestamp_seconds: ['gauge', 'file', 'subject', 'use'],
   etcd_ts_certificate_warning_timestamp_seconds: ['gauge', 'file', 'subject', 'use'],
+  etcd_ts_contained_errors_total: ['counter', 'scope'],
   etcd_ts_health_condition: ['gauge', 'condition'],
   etcd_ts_backend_fetched_reads_total: ['counter'],
   etcd_ts_spare_voters: ['gauge'],

@@ -3,6 +3,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { rmSync } from 'node:fs';
 import { untilDisconnected } from '../clients/client-channels.ts';
+import { containedErrorCheck } from '../contained-errors.ts';
 import { ETCD_TS, freePort, realTool, temporaryFolder } from '../processes.ts';
 
 export interface ProxyProcessOptions {
@@ -27,7 +28,9 @@ export class ProxyProcess {
     this.#child = spawn(program, [...args, `--data-dir=${this.#folder}`], {
       stdio: ['ignore', 'pipe', 'pipe'],
     });
+    const check = containedErrorCheck();
     const collect = (chunk: Buffer): void => {
+      check(chunk.toString());
       this.log = (this.log + chunk.toString()).slice(-1_000_000);
     };
     this.#child.stdout?.on('data', collect);

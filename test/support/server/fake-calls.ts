@@ -7,6 +7,8 @@ import { joined, type MaybeChunked } from '../../../src/base/chunks.ts';
 import type { BidiCall, RpcFailure, ServerStreamCall, UnaryCall } from '../../../src/grpc/index.ts';
 import { type MessageBatch, messagesOf } from '../../../src/grpc/message-batch.ts';
 import { framedMessage } from '../../../src/grpc/message-prefix.ts';
+import { INTERNAL_FAILURE } from '../../../src/grpc/status.ts';
+import { failTest } from '../contained-errors.ts';
 
 class FakeCall {
   readonly timeoutMs: number | undefined = undefined;
@@ -15,6 +17,7 @@ class FakeCall {
   user: string | undefined;
   reads: 'range' | 'txn' | undefined;
   cancelled = false;
+  onError = failTest;
   failure: RpcFailure | undefined;
   /** Request headers. */
   readonly headers: Readonly<Record<string, string>>;
@@ -48,6 +51,11 @@ class FakeCall {
     this.fail(failure);
     this.cancelled = true;
     this.#onCancel?.();
+  }
+
+  handleError(error: unknown): void {
+    this.abort(INTERNAL_FAILURE);
+    this.onError(error);
   }
 
   /** Simulates cancellation by the client. */

@@ -14,7 +14,7 @@ interface Member {
   readonly ended: Promise<unknown[]>;
 }
 
-function start(behaviour: 'run' | 'hang' | 'crash'): Member {
+function start(behaviour: 'run' | 'hang' | 'bug' | 'crash'): Member {
   const child = spawn(process.execPath, [PROGRAM, '--name=m'], {
     env: { ...process.env, STUB: behaviour },
     stdio: ['ignore', 'ignore', 'pipe'],
@@ -54,11 +54,22 @@ describe('command-host: a process', () => {
     assert.deepEqual(await ended, [2, null]);
   });
 
-  it('an uncaught exception -> a fatal log line with the stack, exit code 2', async () => {
+  it('an uncaught exception or rejection -> is logged with its stack, and the member goes on', async () => {
+    const { child, logged, ended } = start('bug');
+    const log = await logged('TypeError: a lost rejection');
+    assert.match(
+      log,
+      /"scope":"uncaught","error":"a broken invariant","stacktrace":"InvariantError: /,
+    );
+    child.kill('SIGTERM');
+    assert.deepEqual(await ended, [null, 'SIGTERM']);
+  });
+
+  it('an uncaught failure of the backend -> a fatal log line, exit code 2', async () => {
     const { logged, ended } = start('crash');
     assert.deepEqual(await ended, [2, null]);
     const log = await logged('"level":"fatal"');
-    assert.match(log, /"error":"a broken invariant","stacktrace":"InvariantError: /);
+    assert.match(log, /"error":"a bad sector"/);
   });
 });
 

@@ -111,6 +111,7 @@ describe('history: lost rows', () => {
         code: 'BACKEND_CORRUPT',
         message: new RegExp(`revision ${lost} is missing`),
       });
+      assert.equal(harness.fatal.splice(0).length, 1);
       await harness.close();
     });
   }

@@ -87,6 +87,13 @@ groups:
         annotations:
           summary: A member rejects clients because its KV hash differs from that of its peers.
           description: Automatic repair of {{ $labels.instance }} has not completed. Its /readyz gives the reason.
+      - alert: EtcdTsInternalError
+        expr: increase(etcd_ts_contained_errors_total[1h]) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: A member has met a bug, and keeps serving.
+          description: The log of {{ $labels.instance }} has the stack, in the line "contained an internal error". Please report it.
       - alert: EtcdTsMemberRepaired
         expr: increase(etcd_ts_state_repairs_total[1h]) > 0
         labels:

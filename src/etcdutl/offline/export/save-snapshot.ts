@@ -7,7 +7,7 @@ import { createHash } from 'node:crypto';
 import { dirname } from 'node:path';
 import type { Backend } from '../../../base/ports/backend.ts';
 import type { FileHandle, FileSystem } from '../../../base/ports/file-system.ts';
-import type { LogFields, Logger } from '../../../base/ports/logger.ts';
+import type { LineLevel, LogFields, Logger } from '../../../base/ports/logger.ts';
 import { StateAheadError } from '../../../member/data-dir/wal-checks.ts';
 import { backendSource } from '../../../member/state-transfer/backend-source.ts';
 import { writeDatabase } from '../../../member/state-transfer/write-database.ts';
@@ -65,7 +65,7 @@ export async function saveSnapshot(
 
 /** The code of a start logs its repairs as done, although this command does not store them. */
 function repairLogger(logger: Logger): Logger {
-  const at = (level: keyof Logger) => (message: string, fields?: LogFields) =>
+  const at = (level: LineLevel) => (message: string, fields?: LogFields) =>
     logger[level](`${message} (only for this snapshot; the data directory is unchanged)`, fields);
   return {
     debug: at('debug'),
@@ -73,6 +73,7 @@ function repairLogger(logger: Logger): Logger {
     warn: at('warn'),
     error: at('error'),
     fatal: at('fatal'),
+    contained: (...report) => logger.contained(...report),
   };
 }
 

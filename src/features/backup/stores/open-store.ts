@@ -1,6 +1,8 @@
 /** Opens a backup location. The AWS SDK is loaded only if the location is a bucket. */
+
+import { InvariantError } from '../../../base/assert.ts';
 import { CodedError } from '../../../base/coded-error.ts';
-import { reasonOf } from '../../../base/error-text.ts';
+import { messageOf } from '../../../base/error-text.ts';
 import type { BackupLocation } from '../../../member/config/backup-url.ts';
 import { BackupError } from '../backup-error.ts';
 import type { BackupStore } from '../store.ts';
@@ -23,9 +25,9 @@ export function openStore(location: BackupLocation): BackupStore {
   const rethrow = (error: unknown): never => {
     const name =
       'folder' in location ? location.folder : `s3://${location.bucket}/${location.prefix}`;
-    throw error instanceof CodedError
+    throw error instanceof CodedError || error instanceof InvariantError
       ? error
-      : new BackupError('BACKUP_STORE', `${name}: ${reasonOf(error)}`, error);
+      : new BackupError('BACKUP_STORE', `${name}: ${messageOf(error)}`, error);
   };
   let isClosed = false;
   const checkOpen = (): void => {

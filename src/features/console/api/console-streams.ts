@@ -30,6 +30,7 @@ export class ConsoleStreams {
     this.#member = member;
     this.#calls = calls;
     this.#authRevision = member.auth.revision;
+    // Not observers: if a review failed, a stream would outlast its permission.
     member.events.requestApplied.on(() => {
       if (member.auth.revision !== this.#authRevision) this.#review();
     });

@@ -190,11 +190,11 @@ export class WebConsole {
     const series = new RecordedSeries(this.#ports);
     const mark = (): void => this.#notes.mark(member.store.currentRevision, clock.wallMs());
     let seen = member.store.currentRevision;
-    member.events.requestApplied.on((request) => {
+    member.events.requestApplied.observe((request) => {
       if (member.store.currentRevision !== seen)
         this.#notes.note(++seen, request, clock.wallMs(), leaseEndOf(request, member));
     });
-    member.events.stateReplaced.on(() => {
+    member.events.stateReplaced.observe(() => {
       seen = member.store.currentRevision;
     });
     statusHandler.series = series;

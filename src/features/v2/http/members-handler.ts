@@ -6,7 +6,7 @@ import { utf8Text } from '../../../base/utf8.ts';
 import { type ClusterMember, goJson, hexId } from '../../../member/cluster/member.ts';
 import { MembershipError } from '../../../member/cluster/membership-error.ts';
 import { ConfigError } from '../../../member/config/errors.ts';
-import { memberUrlTexts } from '../../../member/config/member-url.ts';
+import { findUrlMistake, memberUrlTexts } from '../../../member/config/member-url.ts';
 import type { MemberView } from '../../../member/runtime/member-view.ts';
 import type { ReconfigurationDone } from '../../../member/runtime/peers/reconfiguration.ts';
 import { sendText } from '../../../server/http/responses.ts';
@@ -145,7 +145,10 @@ export class MembersHandler {
       const urls = peerUrlsOf(body);
       if (typeof urls === 'string') return sendV2Message(response, 400, urls);
       try {
-        next(memberUrlTexts(urls));
+        const texts = memberUrlTexts(urls);
+        const mistake = findUrlMistake(texts);
+        if (mistake === undefined) next(texts);
+        else sendV2Message(response, 400, mistake);
       } catch (error) {
         if (!(error instanceof ConfigError)) throw error;
         sendV2Message(response, 400, error.message);

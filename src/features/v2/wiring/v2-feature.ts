@@ -40,7 +40,7 @@ export function openV2Api(
   };
   // A member can start with a verdict.
   follow(!member.health.stateCondition.rejectsClients);
-  member.events.servingChanged.on(follow);
+  member.events.servingChanged.observe(follow);
   return {
     metrics: v2Series(() => opened?.tree.replica),
     serve: (request, response) => {

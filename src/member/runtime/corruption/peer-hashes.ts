@@ -69,7 +69,7 @@ export function askPeersOver(remote: RemoteHashes, logger: Logger): AskPeers {
         'local-member-id': hexId(cluster.localId),
         'requested-revision': revision,
         'remote-peer-endpoint': peerURL,
-        error: reasonOf(error),
+        error: reasonOf(error, logger, 'peer'),
       });
     const others = cluster.members.filter(
       ({ id, peerURLs }) => id !== cluster.localId && peerURLs.length > 0,

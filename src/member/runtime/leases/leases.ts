@@ -3,6 +3,7 @@
  * up to the leader. The client port and the peer port both call this class.
  */
 import type { AuthStore } from '../../../auth/index.ts';
+import { guarded } from '../../../base/guarded.ts';
 import type { LeaseId, Term } from '../../../base/ids.ts';
 import type { Clock } from '../../../base/ports/clock.ts';
 import type { Scheduler } from '../../../base/ports/scheduler.ts';
@@ -10,6 +11,7 @@ import { LeaseError, type LeaseInfo, type Lessor } from '../../../lease/index.ts
 import type { Caller } from '../../../mvcc/index.ts';
 import type { Raft, TermProof } from '../../../raft/index.ts';
 import type { MemberMeters } from '../../meters/member-meters.ts';
+import type { Continuations } from '../continuations.ts';
 import type { MemberEvents } from '../member-events.ts';
 import type { WaitingRead } from '../node/reads.ts';
 import type { RoundPacerPorts } from '../node/round-pacer.ts';
@@ -47,6 +49,8 @@ export interface LeasesPorts extends Pick<RoundPacerPorts, 'mayOverlap' | 'wake'
   readonly meters: Pick<MemberMeters, 'expiredLeases'>;
   readonly clock: Clock;
   readonly scheduler: Scheduler;
+  readonly continuations: Continuations;
+  readonly fatal: (error: unknown) => void;
 }
 
 export class Leases {
@@ -124,16 +128,19 @@ export class Leases {
   }
 
   /** Like {@link renew}, but fails with LEASE_NOT_PRIMARY instead of forwarding the request. */
-  renewAsLeader(id: LeaseId, done: LeaderDone<number>, proof?: TermProof): void {
-    const { state, clock } = this.#ports;
-    // The lease must not expire while its renewal waits.
-    state.lessor.extend(id, clock.monotonicMs());
-    this.#whenCurrent({ id, proof, needsAll: !this.#options.fastLeaseKeepAlive }, done, () =>
+  renewAsLeader(id: LeaseId, respond: LeaderDone<number>, proof?: TermProof): void {
+    const { state, clock, continuations, fatal } = this.#ports;
+    const done = continuations.done(respond);
+    const renew = (): void =>
       this.#checkpoints.reset(id, (error) => {
         if (error !== undefined || !state.lessor.isPrimary) done({ error: notPrimary() });
         else done({ value: state.lessor.renew(id, clock.monotonicMs()) });
-      }),
-    );
+      });
+    guarded(() => {
+      // The lease must not expire while its renewal waits.
+      state.lessor.extend(id, clock.monotonicMs());
+      this.#whenCurrent({ id, proof, needsAll: !this.#options.fastLeaseKeepAlive }, done, renew);
+    }, fatal);
   }
 
   /**
@@ -142,10 +149,11 @@ export class Leases {
   timeToLiveAsLeader(
     id: LeaseId,
     withKeys: boolean,
-    done: LeaderDone<LeaseInfo | undefined>,
+    respond: LeaderDone<LeaseInfo | undefined>,
     proof?: TermProof,
   ): void {
-    const { state, clock } = this.#ports;
+    const { state, clock, continuations } = this.#ports;
+    const done = continuations.done(respond);
     this.#whenCurrent({ id, proof, needsAll: withKeys }, done, () => {
       if (!state.lessor.isPrimary) done({ error: notPrimary() });
       else done({ value: state.lessor.timeToLive(id, clock.monotonicMs(), withKeys) });

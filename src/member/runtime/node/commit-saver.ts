@@ -5,10 +5,11 @@
  * The index normally travels with the next entries: writing each one at once would double the WAL
  * writes and the wake-ups of both threads.
  */
+
+import { guarded } from '../../../base/guarded.ts';
 import type { LogIndex } from '../../../base/ids.ts';
 import type { HardState } from '../../../pb/index.ts';
 import { encodeBatch } from '../../../wal/index.ts';
-import { guarded } from './guarded.ts';
 import type { MemberNodePorts } from './ports.ts';
 
 /** The interval between calls of {@link CommitSaver.tick}; etcd commits its backend as often. */

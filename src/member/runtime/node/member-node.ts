@@ -7,6 +7,7 @@
  */
 
 import { defined } from '../../../base/assert.ts';
+import { guarded } from '../../../base/guarded.ts';
 import type { LogIndex, MemberId, Term } from '../../../base/ids.ts';
 import { type Message, MessageType, type Snapshot } from '../../../pb/index.ts';
 import {
@@ -18,7 +19,6 @@ import {
 } from '../../../raft/index.ts';
 import { type ServerError, serverStopped } from '../../cluster/server-error.ts';
 import { APPLY_SLICE_MS, ApplyQueue } from './apply-queue.ts';
-import { guarded } from './guarded.ts';
 import { LateHeartbeatDetector } from './late-heartbeat-detector.ts';
 import { MembershipCommit } from './membership-commit.ts';
 import { MessagesAfterPersist } from './messages-after-persist.ts';
@@ -243,7 +243,7 @@ export class MemberNode {
 
   /** Starts a leadership transfer to the voter `to`. */
   transferLeadership(to: MemberId): void {
-    this.#ports.raft.transferLeadership(to);
+    guarded(() => this.#ports.raft.transferLeadership(to), this.#ports.fatal);
     this.wake();
   }
 

@@ -4,11 +4,12 @@
  * commit first waits for {@link NodeWal.untilSynced}. Log snapshots, exports, snapshots for peers,
  * compaction and defragmentation all work from committed batches, and so inherit the rule.
  */
+
+import { guarded } from '../../../base/guarded.ts';
 import type { LogIndex } from '../../../base/ids.ts';
 import type { Ready } from '../../../raft/index.ts';
 import { encodeBatch, LOG_COMMANDS_MAX, type LogDone } from '../../../wal/index.ts';
 import { CommitSaver } from './commit-saver.ts';
-import { guarded } from './guarded.ts';
 import type { MemberNodePorts } from './ports.ts';
 
 type NodeWalPorts = Pick<MemberNodePorts, 'raft' | 'log' | 'clock' | 'fatal' | 'isWalStalled'>;

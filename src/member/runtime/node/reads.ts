@@ -34,7 +34,7 @@ export type RedirectableCall = Pick<Call, 'redirect'>;
 /** A waiting read. Exactly one of its methods is called, once, possibly synchronously. */
 export interface WaitingRead {
   /** The client's call, if the read may be failed in order to redirect it. */
-  readonly call?: RedirectableCall;
+  readonly call?: RedirectableCall | undefined;
   /** Performs the read and responds. Called when the required index is applied. */
   run(): void;
   fail(error: ServerError): void;

@@ -158,7 +158,7 @@ export class LeaderRequestHandler {
       retry();
       return;
     }
-    // `done` runs through the member's scheduler, so that an exception in it is fatal.
+    // `done` runs through the member's scheduler, which reports an exception in it.
     request.there(requests, leader.peerURLs).then(
       (value) => scheduler.defer(() => done({ value })),
       (error: unknown) => {

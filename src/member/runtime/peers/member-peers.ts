@@ -1,4 +1,6 @@
 /** A member's peer connections, and its requests to the leader. */
+
+import { guarded } from '../../../base/guarded.ts';
 import type { MemberId, Term } from '../../../base/ids.ts';
 import type { Clock } from '../../../base/ports/clock.ts';
 import type { PeerTransport, SnapshotExchange } from '../../../base/ports/peer-transport.ts';
@@ -10,7 +12,6 @@ import type { ClusterMember } from '../../cluster/member.ts';
 import type { ServerError } from '../../cluster/server-error.ts';
 import type { MemberEvents } from '../member-events.ts';
 import type { PeerCallbacks } from '../member-options.ts';
-import { guarded } from '../node/guarded.ts';
 import type { MemberNode } from '../node/member-node.ts';
 import { timeoutError } from '../node/timeout-error.ts';
 import { LeaderRequestHandler, type LeaderRequests } from './leader-requests.ts';

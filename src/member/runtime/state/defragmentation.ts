@@ -4,7 +4,7 @@ import { isNoSpace } from '../../../base/ports/backend.ts';
 import type { Clock } from '../../../base/ports/clock.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
 import type { Store } from '../../../mvcc/index.ts';
-import { isFatal } from '../fatal-errors.ts';
+import { leavesStoreIntact } from '../../../mvcc/index.ts';
 import { type StateSize, sizeFields } from './state-size.ts';
 
 export interface DefragmentationPorts {
@@ -27,7 +27,7 @@ export async function defragmentAtStart(
   if (totalBytes - inUseBytes >= thresholdBytes) {
     // The failure is logged, and the member can serve without the space.
     return defragmentBackend(ports).catch((error: unknown) => {
-      if (isFatal(error)) throw error;
+      if (!leavesStoreIntact(error)) throw error;
     });
   }
   ports.logger.info('Skipping defragmentation', {

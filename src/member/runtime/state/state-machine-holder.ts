@@ -9,6 +9,7 @@ import type { Logger } from '../../../base/ports/logger.ts';
 import type { SnapshotExchange } from '../../../base/ports/peer-transport.ts';
 import type { Scheduler } from '../../../base/ports/scheduler.ts';
 import type { WatchHub } from '../../../mvcc/index.ts';
+import { leavesStoreIntact } from '../../../mvcc/index.ts';
 import type { Entry, Message } from '../../../pb/index.ts';
 import { ServerError } from '../../cluster/server-error.ts';
 import type { EtcdDbFiles } from '../../data-dir/etcd-db-files.ts';
@@ -24,7 +25,6 @@ import {
   type SnapshotExchangePorts,
 } from '../../state-transfer/member-snapshots.ts';
 import type { StateSnapshot } from '../../state-transfer/state-snapshot.ts';
-import { isFatal } from '../fatal-errors.ts';
 import type { MemberOptions, SnapshotStorage } from '../member-options.ts';
 import { DatabaseCopies, type DatabaseCopiesPorts } from './database-copies.ts';
 import { defragmentBackend } from './defragmentation.ts';
@@ -175,7 +175,7 @@ export class StateMachineHolder {
           size,
         });
       } catch (error) {
-        if (isFatal(error) || this.#machine.state.store === store) throw error;
+        if (!leavesStoreIntact(error) || this.#machine.state.store === store) throw error;
       }
     }
   }

@@ -3,6 +3,7 @@
  * snapshots of it. Installing a snapshot replaces the whole state machine.
  */
 
+import { guarded } from '../../../base/guarded.ts';
 import type { LogIndex } from '../../../base/ids.ts';
 import type { BackendQuota } from '../../../base/ports/backend.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
@@ -16,7 +17,6 @@ import { Applier, type ApplyEvents } from '../../apply/applier.ts';
 import { predictReads } from '../../apply/predict-reads.ts';
 import type { SpaceCheck } from '../../apply/space-cost.ts';
 import type { StateSnapshot, TakeSnapshot } from '../../state-transfer/state-snapshot.ts';
-import { guarded } from '../node/guarded.ts';
 import type { EntrySink } from '../node/ports.ts';
 import type { ResponseMemory } from '../response-memory.ts';
 import { BackendFlusher } from './backend-flusher.ts';

@@ -7,6 +7,7 @@ import { type Identity, NOBODY } from '../../../auth/index.ts';
 import { assert } from '../../../base/assert.ts';
 import { ByteArena } from '../../../base/byte-arena.ts';
 import { EMPTY_BYTES } from '../../../base/bytes.ts';
+import { guarded } from '../../../base/guarded.ts';
 import type { LogIndex, MemberId, Term } from '../../../base/ids.ts';
 import type { Clock } from '../../../base/ports/clock.ts';
 import { runningMsSince } from '../../../base/running-time.ts';
@@ -84,6 +85,7 @@ export interface WritesPorts {
   readonly events: MemberEvents;
   /** Schedules a turn of the Ready loop. */
   readonly wake: () => void;
+  readonly fatal: (error: unknown) => void;
   readonly ids: RequestIds;
   readonly clock: Clock;
   readonly meters: Pick<MemberMeters, 'failedProposals' | 'requests' | 'applies'>;
@@ -165,7 +167,8 @@ export class Writes {
     if (raft.role !== 'leader' || !raft.acceptsProposals)
       return done({ error: new ServerError('SERVER_NOT_LEADER', 'not leader') });
     const write = this.#admit(kind, request, done, { identity });
-    if (write instanceof Write) this.#proposeBatch([write]);
+    // Unlike other proposals, it reaches raft outside a turn.
+    if (write instanceof Write) guarded(() => this.#proposeBatch([write]), this.#ports.fatal);
     else done({ error: write });
   }
 

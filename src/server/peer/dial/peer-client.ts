@@ -1,9 +1,10 @@
 /** The HTTP/1.1 client for raft traffic, with connection pooling and a dial timeout. */
-import { type ClientRequest, request as startRequest } from 'node:http';
+import { type ClientRequest } from 'node:http';
 import type { Scheduler } from '../../../base/ports/scheduler.ts';
 import type { MemberUrl } from '../../../member/config/member-url.ts';
 import { type DialTls, PeerAgents } from '../../client/peer-agents.ts';
 import { limitDial } from '../../client/peer-request.ts';
+import { startRequest } from '../../platform/http-request.ts';
 import { StreamConnection, type StreamListener, type StreamRequest } from './stream-connection.ts';
 
 export interface PeerClientOptions {

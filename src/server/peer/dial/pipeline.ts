@@ -97,7 +97,7 @@ export class Pipeline {
     if (this.#isStopped) return;
     const { id, status, counters } = this.#peer;
     const { events } = this.#context;
-    const reason = reasonOf(error);
+    const reason = reasonOf(error, this.#context.logger, 'peer');
     status.deactivate({ action: 'write', source: 'pipeline', reason });
     counters.sentFailures++;
     events.unreachable(id);

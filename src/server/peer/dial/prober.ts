@@ -67,7 +67,7 @@ export class Prober {
       .call('probe', '', () => this.#probeByHttp())
       .then((text) => this.#recordProbe(startMs, timeOf(text)))
       .catch((error: unknown) => {
-        this.#error = reasonOf(error);
+        this.#error = reasonOf(error, this.#context.logger, 'peer');
         this.#picker.unreachable(this.#picker.pick());
       });
   }

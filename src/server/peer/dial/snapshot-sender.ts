@@ -179,7 +179,7 @@ export class SnapshotSender {
   #reportFailure(message: Message, error: unknown): void {
     const { id, status, counters } = this.#peer;
     const { events } = this.#context;
-    const reason = reasonOf(error);
+    const reason = reasonOf(error, this.#context.logger, 'peer');
     this.#peer.boundedLog.warn('failed to send database snapshot', {
       ...this.#fields(message),
       error: reason,

@@ -1,11 +1,9 @@
 /** One GET on a connection of its own, whose response is read without an allocation for each read. */
 import { isIPv6, type Socket } from 'node:net';
-import { InvariantError } from '../../../base/assert.ts';
 import type { Scheduler, Timer } from '../../../base/ports/scheduler.ts';
 import type { MemberUrl } from '../../../member/config/member-url.ts';
 import type { PeerAgents } from '../../client/peer-agents.ts';
 import { limitConnect } from '../../client/peer-request.ts';
-import { PeerError } from '../peer-error.ts';
 import { type ResponseListener, ResponseParser } from '../wire/response-parser.ts';
 
 /** Shared by all streams: each read is decoded before the next begins. */
@@ -17,7 +15,7 @@ export interface StreamRequest {
   readonly headers: Readonly<Record<string, string | number>>;
 }
 
-/** `onHead` and `onBody` may throw a PeerError, which closes the connection. */
+/** An exception from `onHead`, `onBody` or `onRead` closes the connection, and is passed to `onClose`. */
 export interface StreamListener extends ResponseListener {
   /** Called after the `onBody` calls of one read. */
   onRead(): void;
@@ -41,10 +39,7 @@ export class StreamConnection {
   constructor(request: StreamRequest, listener: StreamListener, ports: StreamConnectionPorts) {
     this.#listener = listener;
     this.#parser = new ResponseParser(listener);
-    this.#connect(request, ports).catch((error: unknown) => {
-      if (error instanceof InvariantError) throw error;
-      this.close(error);
-    });
+    this.#connect(request, ports).catch((error: unknown) => this.close(error));
   }
 
   close(error?: unknown): void {
@@ -76,13 +71,11 @@ export class StreamConnection {
     if (this.#isClosed) return true;
     try {
       this.#parser.parse(readBuffer, length);
+      this.#listener.onRead();
+      if (this.#parser.isComplete) this.close();
     } catch (error) {
-      if (!(error instanceof PeerError)) throw error;
       this.close(error);
-      return true;
     }
-    this.#listener.onRead();
-    if (this.#parser.isComplete) this.close();
     return true;
   };
 }

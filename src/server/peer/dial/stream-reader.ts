@@ -195,7 +195,7 @@ export class StreamReader {
     if (this.#peer.status.isDown && !(error instanceof PeerError)) this.#failedDials++;
     if (!isTimeout(error)) this.#peer.status.dialFailed();
     if (error !== undefined) {
-      const reason = reasonOf(error);
+      const reason = reasonOf(error, this.#context.logger, 'peer');
       this.#peer.status.deactivate({ action: 'dial', source: STREAM_NAME[this.#kind], reason });
     }
     this.#dialLater();
@@ -230,7 +230,9 @@ export class StreamReader {
         requests?.flush();
       },
       onClose: (error) => {
-        this.#onStreamLost(error === undefined ? undefined : reasonOf(error));
+        this.#onStreamLost(
+          error === undefined ? undefined : reasonOf(error, this.#context.logger, 'peer'),
+        );
         status.streamClosed();
         requests?.setServed(false);
       },

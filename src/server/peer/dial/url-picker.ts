@@ -1,5 +1,6 @@
 /** Picks one of a peer's URLs, and keeps using it until it fails. */
 import { assert, defined } from '../../../base/assert.ts';
+import { ConfigError } from '../../../member/config/errors.ts';
 import { type MemberUrl, parseMemberUrl } from '../../../member/config/member-url.ts';
 
 export class UrlPicker {
@@ -29,10 +30,14 @@ export class UrlPicker {
   }
 }
 
-/**
- * Parses URLs and sorts them as strings, which is the order in which they are tried. Throws
- * CONFIG_VALUE.
- */
+/** The valid URLs, sorted as strings, which is the order in which they are tried. */
 export function parsePeerUrls(urls: readonly string[]): readonly MemberUrl[] {
-  return [...urls].sort().map((url) => parseMemberUrl(url));
+  return urls.toSorted().flatMap((url) => {
+    try {
+      return [parseMemberUrl(url)];
+    } catch (error) {
+      if (error instanceof ConfigError) return [];
+      throw error;
+    }
+  });
 }

@@ -53,7 +53,7 @@ export async function serveHashKv(call: PeerCall): Promise<void> {
     sendJson(response, 200, hashJson(hash));
   } catch (error) {
     const known = error instanceof CodedError ? REJECTIONS.get(String(error.code)) : undefined;
-    const reason = known ?? reasonOf(error);
+    const reason = known ?? reasonOf(error, call.logger, 'request');
     transport.boundedLog.warn('failed to get hashKV', {
       'requested-revision': revision,
       error: reason,

@@ -43,7 +43,7 @@ export async function serveLeaseKeepAlive(call: PeerCall): Promise<void> {
     if (codeOf(error) === 'LEASE_NOT_FOUND') sendText(response, 404, NOT_FOUND);
     else if (codeOf(error) === 'LEASE_NOT_PRIMARY') sendText(response, 400, NOT_PRIMARY);
     else if (error instanceof ServerError) sendText(response, 408, NOT_APPLIED);
-    else sendText(response, 400, `${reasonOf(error)}\n`);
+    else sendText(response, 400, `${reasonOf(error, call.logger, 'request')}\n`);
   }
 }
 

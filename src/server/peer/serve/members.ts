@@ -48,7 +48,7 @@ export async function servePromote(call: PeerCall): Promise<void> {
     else sendText(response, rejection[0], `${rejection[1]}\n`);
     logger.warn('failed to promote a member', {
       'member-id': hexId(id),
-      error: reasonOf(error),
+      error: reasonOf(error, call.logger, 'request'),
     });
   }
 }
@@ -79,7 +79,7 @@ export async function serveDowngradeEnabled(call: PeerCall): Promise<void> {
     response.setHeader('Content-Length', body.length);
     response.end(body);
   } catch (error) {
-    const reason = reasonOf(error);
+    const reason = reasonOf(error, call.logger, 'request');
     sendText(response, 500, `failed linearized read: ${reason}\n`);
   }
 }

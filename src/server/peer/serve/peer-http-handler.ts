@@ -1,7 +1,6 @@
 /** Routes the requests on the peer port by path. */
 import type { IncomingMessage, RequestListener } from 'node:http';
-import { InvariantError } from '../../../base/assert.ts';
-import { reasonOf } from '../../../base/error-text.ts';
+import { isBug, messageOf } from '../../../base/error-text.ts';
 import { allowMethod, sendText, serveVersion } from '../../http/responses.ts';
 import { requestUrl } from '../../http/routes.ts';
 import { EXTENSION_PREFIX } from '../rpc/extension-rpc-client.ts';
@@ -57,7 +56,7 @@ async function dispatch(call: PeerCall): Promise<void> {
   } catch (error) {
     response.destroy();
     if (isAbortedByPeer(request, error)) {
-      const fields = { path, error: reasonOf(error) };
+      const fields = { path, error: messageOf(error) };
       transport.boundedLog.warn('failed to read a peer request', fields);
     } else {
       onHandlerError(error, path);
@@ -67,7 +66,7 @@ async function dispatch(call: PeerCall): Promise<void> {
 
 /** Whether a handler failed because the peer aborted its request, rather than because of a bug. */
 function isAbortedByPeer(request: IncomingMessage, error: unknown): boolean {
-  return !request.complete && !(error instanceof InvariantError);
+  return !request.complete && !isBug(error);
 }
 
 function handlerOf(path: string): PeerCallHandler {

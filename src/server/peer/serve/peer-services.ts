@@ -3,7 +3,6 @@ import type { LeaseId, MemberId } from '../../../base/ids.ts';
 import type { LeaseInfo } from '../../../lease/index.ts';
 import type { ClusterMember } from '../../../member/cluster/member.ts';
 import type { PeerHash } from '../../../member/runtime/corruption/peer-hashes.ts';
-import { isFatal } from '../../../member/runtime/fatal-errors.ts';
 import type { MemberView } from '../../../member/runtime/member-view.ts';
 import type { ExtensionRpc } from '../../../member/runtime/peers/call-peer.ts';
 import type { LeaderDone } from '../../../member/runtime/peers/leader-requests.ts';
@@ -142,11 +141,7 @@ function promised<T>(request: (done: LeaderDone<T>) => void): Promise<T> {
 }
 
 async function hashAt(member: MemberView, revision: number, caller?: Caller): Promise<PeerHash> {
-  const hashed = await member.store.hashKv(revision, caller).catch((error: unknown) => {
-    // A failure to read the local backend is fatal for this member, and not the peer's fault.
-    if (isFatal(error)) member.fatal(error);
-    throw error;
-  });
+  const hashed = await member.store.hashKv(revision, caller);
   if (hashed instanceof MvccError) throw hashed;
   const { currentRevision, hash, compactRevision } = hashed;
   return { currentRevision, hash, compactRevision, hashRevision: hashed.revision };

@@ -117,7 +117,7 @@ async function save(
   try {
     await snapshots.save(message, body, format);
   } catch (error) {
-    const reason = reasonOf(error);
+    const reason = reasonOf(error, call.logger, 'request');
     counters.snapshotsReceived.failed++;
     transport.boundedLog.warn('failed to save incoming database snapshot', {
       ...fieldsOf(call, message),

@@ -10,6 +10,7 @@ import type { LogFields, Logger } from '../../../base/ports/logger.ts';
 import { JOURNAL, type LogLevel, type LogOptions } from '../../../member/config/log-options.ts';
 import { withoutUrlPasswords } from '../../../member/config/secrets.ts';
 import { realClock } from '../real-ports.ts';
+import { containedErrorLog } from './contained-errors.ts';
 import { openJournal } from './journal-output.ts';
 import { flushLogs, logTimers } from './last-lines.ts';
 import { LogThread } from './log-thread.ts';
@@ -116,6 +117,7 @@ class ProcessLogger extends BoundedLog implements NamedLogger {
 }
 
 class PinoLogger implements Logger {
+  readonly contained: Logger['contained'] = containedErrorLog(this);
   readonly #log: Pino<never>;
 
   constructor(log: Pino<never>) {

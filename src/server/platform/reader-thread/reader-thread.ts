@@ -4,6 +4,9 @@
  * The pool takes the others, and all of them until that thread runs.
  */
 import { isMainThread, type Worker } from 'node:worker_threads';
+import { messageOf } from '../../../base/error-text.ts';
+import { guarded } from '../../../base/guarded.ts';
+import { BackendError } from '../../../base/ports/backend.ts';
 import { startThread, type ThreadScript } from '../workers/thread-start.ts';
 import { WorkerScript } from '../workers/worker-script.ts';
 import {
@@ -53,7 +56,7 @@ export class ReaderThread {
   add(read: FileRead): void {
     const queue = read.read.isUrgent === true ? this.#urgent : this.#other;
     const requested = queue.requested.push(read);
-    if (requested === 1) queueMicrotask(() => this.#distribute(queue));
+    if (requested === 1) queueMicrotask(() => guarded(() => this.#distribute(queue), failBackend));
     // An idle thread starts while the caller looks up the rest.
     else if (requested === BATCH_READS_MAX && this.#sent.size === 0) this.#distribute(queue);
   }
@@ -89,7 +92,7 @@ export class ReaderThread {
         queue.forPool.push(...(queue.batches.shift() ?? []));
       const next = queue.forPool.shift();
       if (next === undefined) return;
-      void this.#readInPool(next, queue);
+      this.#readInPool(next, queue).catch(failBackend);
     }
   }
 
@@ -146,7 +149,10 @@ export class ReaderThread {
     const worker = await startThread<BatchResponse>(
       this.#script,
       { name: 'reader', workerData: this.#buffers, youngGenerationMb: 1 },
-      { onMessage: (done) => this.#receive(done), onExit: () => this.#takeBack() },
+      {
+        onMessage: (done) => guarded(() => this.#receive(done), failBackend),
+        onExit: () => guarded(() => this.#takeBack(), failBackend),
+      },
     );
     worker.unref();
     this.#worker = worker;
@@ -160,4 +166,9 @@ export class ReaderThread {
     this.#sent.clear();
     this.#advance();
   }
+}
+
+/** After a bug here, reads would never complete. No caller is on the stack, so the process has to exit. */
+function failBackend(cause: unknown): never {
+  throw new BackendError('BACKEND_IO', `failed to read rows: ${messageOf(cause)}`, cause);
 }

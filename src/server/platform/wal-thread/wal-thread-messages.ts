@@ -1,5 +1,5 @@
 /** The messages between {@link WalThread} and its thread. */
-import type { LogFields, Logger } from '../../../base/ports/logger.ts';
+import type { LineLevel, LogFields } from '../../../base/ports/logger.ts';
 import type { WalErrorCode, WalPosition } from '../../../wal/index.ts';
 
 export interface WalFiles {
@@ -33,7 +33,7 @@ export type WalThreadMessage =
   | { readonly kind: 'failed'; readonly code: WalErrorCode; readonly text: string }
   | {
       readonly kind: 'log';
-      readonly level: keyof Logger;
+      readonly level: LineLevel;
       readonly text: string;
       readonly fields: LogFields;
     };

@@ -2,7 +2,7 @@
 
 import { receiveMessageOnPort, workerData } from 'node:worker_threads';
 import { defined } from '../../../base/assert.ts';
-import type { Logger } from '../../../base/ports/logger.ts';
+import type { LineLevel, Logger } from '../../../base/ports/logger.ts';
 import { WalMeters } from '../../../member/meters/disk-meters.ts';
 import { type LogCommand, LogSession, WalError } from '../../../wal/index.ts';
 import { checkSpace } from '../files/disk-space.ts';
@@ -103,7 +103,7 @@ function post(message: WalThreadMessage): void {
 /** A logger that forwards to the main thread, which owns the server log. */
 function forwardingLogger(): Logger {
   const forward =
-    (level: keyof Logger): Logger[keyof Logger] =>
+    (level: LineLevel): Logger[LineLevel] =>
     (text, fields = {}) => {
       post({ kind: 'log', level, text, fields });
     };
@@ -113,5 +113,9 @@ function forwardingLogger(): Logger {
     warn: forward('warn'),
     error: forward('error'),
     fatal: forward('fatal'),
+    // No error in the WAL is contained.
+    contained: (_scope, error) => {
+      throw error;
+    },
   };
 }

@@ -1,5 +1,7 @@
 import type { Transferable } from 'node:worker_threads';
 import { assert } from '../../../base/assert.ts';
+import { messageOf } from '../../../base/error-text.ts';
+import { guarded } from '../../../base/guarded.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
 import { WalMeters } from '../../../member/meters/disk-meters.ts';
 import { Snapshot } from '../../../pb/index.ts';
@@ -142,7 +144,10 @@ export class WalThread implements LogWriter {
     if (this.#isClosing && this.#pending.length === 0) void this.#release();
   }
 
-  readonly #receive = (message: WalThreadMessage): void => {
+  readonly #receive = (message: WalThreadMessage): void =>
+    guarded(() => this.#handle(message), this.#crashed);
+
+  #handle(message: WalThreadMessage): void {
     if (typeof message === 'number') return this.#complete(message);
     switch (message.kind) {
       case 'cut':
@@ -154,10 +159,10 @@ export class WalThread implements LogWriter {
       case 'log':
         this.#logger[message.level](message.text, message.fields);
     }
-  };
+  }
 
-  readonly #crashed = (cause: Error): void => {
-    this.#fail(new WalError('WAL_FAILED', `wal: thread crashed: ${cause.message}`, { cause }));
+  readonly #crashed = (cause: unknown): void => {
+    this.#fail(new WalError('WAL_FAILED', `wal: thread crashed: ${messageOf(cause)}`, { cause }));
   };
 
   readonly #exited = (): void => this.#fail(new WalError('WAL_FAILED', 'wal: thread ended'));

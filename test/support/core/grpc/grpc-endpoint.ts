@@ -9,9 +9,10 @@ import { Http2Server, type Http2ServerPorts } from '../../../../src/server/net/h
 import { RequestRouter } from '../../../../src/server/net/request-router.ts';
 import { nodeGzip } from '../../../../src/server/platform/node-gzip.ts';
 import { realClock, realScheduler } from '../../../../src/server/platform/real-ports.ts';
+import { failTest } from '../../contained-errors.ts';
 import { HTTP2_OPTIONS } from '../http2/http2-options.ts';
 
-const REAL_TIME: Http2ServerPorts = { clock: realClock, scheduler: realScheduler };
+const REAL_TIME: Omit<Http2ServerPorts, 'onError'> = { clock: realClock, scheduler: realScheduler };
 
 export interface EndpointOptions {
   readonly maxRequestBytes?: number;
@@ -19,7 +20,7 @@ export interface EndpointOptions {
   readonly http2?: Partial<Http2Options>;
   /** Gets the requests that are not gRPC. */
   readonly http?: HttpServer;
-  readonly time?: Http2ServerPorts;
+  readonly time?: Omit<Http2ServerPorts, 'onError'>;
 }
 
 export class GrpcEndpoint {
@@ -36,7 +37,7 @@ export class GrpcEndpoint {
     const maxConcurrentStreams = 2 ** 32 - 1;
     this.#http2 = new Http2Server(
       { ...HTTP2_OPTIONS, maxConcurrentStreams, ...options.http2 },
-      time,
+      { ...time, onError: failTest },
       options.held,
     );
     const ports = {

@@ -7,6 +7,7 @@ import {
   type StreamAcceptor,
   type Written,
 } from '../../../../src/http2/index.ts';
+import { failTest } from '../../contained-errors.ts';
 import { HTTP2_OPTIONS } from './http2-options.ts';
 
 /** The client's socket. */
@@ -65,6 +66,7 @@ export function nodeSession(acceptor: StreamAcceptor, settings: Settings): NodeS
   const shared = new Http2Shared(HTTP2_OPTIONS, {
     clock,
     scheduler: { defer: (task) => void setImmediate(task) },
+    onError: failTest,
   });
   const session = connect('http://localhost', { createConnection: () => wire, settings });
   wire.connection = new Http2Connection(sink, acceptor, shared);

@@ -5,6 +5,7 @@ import {
   Http2Shared,
   type Written,
 } from '../../../../src/http2/index.ts';
+import { failTest } from '../../contained-errors.ts';
 import { describeFrames, HELLO, join } from './frames.ts';
 import { HTTP2_OPTIONS } from './http2-options.ts';
 import { RecordingAcceptor } from './recording-acceptor.ts';
@@ -43,6 +44,8 @@ class FakeSink implements ByteSink {
 
 /** The client's end of a connection, whose time and turns are the test's. */
 export class TestPeer {
+  /** Receives the exceptions of all connections that were made `beside` this one. */
+  onError = failTest;
   readonly sink = new FakeSink();
   readonly acceptor = new RecordingAcceptor();
   readonly shared: Http2Shared;
@@ -56,7 +59,11 @@ export class TestPeer {
     const clock = { monotonicMs: () => this.nowMs, pausedMsSince: () => 0, wallMs: () => 0 };
     const scheduler = { defer: (task: () => void) => void this.#tasks.push(task) };
     const shared =
-      beside?.shared ?? new Http2Shared({ ...HTTP2_OPTIONS, ...options }, { clock, scheduler });
+      beside?.shared ??
+      new Http2Shared(
+        { ...HTTP2_OPTIONS, ...options },
+        { clock, scheduler, onError: (error) => this.onError(error) },
+      );
     this.shared = shared;
     this.connection = new Http2Connection(this.sink, this.acceptor, shared);
   }

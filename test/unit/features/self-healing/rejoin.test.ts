@@ -11,6 +11,7 @@ import { sleep } from '../../../../src/member/runtime/tasks/async-calls.ts';
 import { SeededRandom } from '../../../sim/seeded-random.ts';
 import { SimScheduler } from '../../../sim/sim-scheduler.ts';
 import { load } from '../../../support/config-sources.ts';
+import { failTest } from '../../../support/contained-errors.ts';
 import { REPORT } from '../../../support/server/member-reports.ts';
 
 const NAMES = ['a', 'b', 'c'];
@@ -91,7 +92,7 @@ async function start(scene: Scene) {
   };
   const rejoin = new Rejoin(config, {
     scheduler,
-    logger: { debug: log, info: log, warn: log, error: log, fatal: log },
+    logger: { debug: log, info: log, warn: log, error: log, fatal: log, contained: failTest },
     clock: scheduler,
     onBootstrapNeeded: () => assert.fail('c is not the creator'),
     random: new SeededRandom(1),

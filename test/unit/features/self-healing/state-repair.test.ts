@@ -43,8 +43,8 @@ function outvotedMember(intervalMs = INTERVAL_MS) {
   const member = {
     clock: { monotonicMs: () => world.nowMs },
     events: {
-      stateReplaced: { on: (listener: () => void) => (onReplaced = listener) },
-      servingChanged: { on: ignore },
+      stateReplaced: { observe: (listener: () => void) => (onReplaced = listener) },
+      servingChanged: { observe: ignore },
     },
     cluster: { members, member: (id: bigint) => members[Number(id) - 1] },
     raft: { id: OWN, leader: LEADER, resync: { cancel: ignore, expect: ignore } },

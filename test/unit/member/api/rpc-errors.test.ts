@@ -64,6 +64,7 @@ const ETCD: Record<MappedCode, [string, string]> = {
   ],
   SERVER_CORRUPT: ['DataLoss', 'etcdserver: corrupt cluster'],
   SERVER_NO_SPACE: ['ResourceExhausted', 'etcdserver: mvcc: database space exceeded'],
+  SERVER_INTERNAL: ['Internal', 'etcdserver: internal error'],
   SERVER_REMOVED: ['Unavailable', 'etcdserver: server stopped'],
   SERVER_NOT_ENOUGH_STARTED: [
     'Unknown',

@@ -3,6 +3,8 @@ import { describe, it } from 'node:test';
 import {
   checkAdvertiseUrls,
   checkBindUrls,
+  findUrlMistake,
+  memberUrlTexts,
   parseMemberUrl,
   parseUrlList,
   urlTexts,
@@ -99,5 +101,45 @@ describe('member-url: advertising', () => {
         '--advertise-client-urls "http://:2379" must be "host:port" ' +
         '(unexpected empty host (http://:2379))',
     });
+  });
+});
+
+describe('member-url: pasted and international URLs', () => {
+  it('the host is the one that etcd dials', () => {
+    const hosts = {
+      'http://bücher.example:1': 'xn--bcher-kva.example',
+      'http://b%C3%BCcher.example:1': 'xn--bcher-kva.example',
+      'http://local%E2%80%8Bhost:1': 'localhost',
+      'http://[fe80::1%25eth0]:1': 'fe80::1%eth0',
+      'http://Under_Score.:1': 'Under_Score.',
+      '\u00a0http://a:1\r\n': 'a',
+    };
+    for (const [text, host] of Object.entries(hosts))
+      assert.equal((parseMemberUrl(text) as { host: string }).host, host);
+  });
+
+  it('a byte order mark is no white space, as in Go', () => {
+    assert.throws(() => memberUrlTexts(['\ufeffhttp://a:1']), { code: 'CONFIG_VALUE' });
+  });
+
+  it('a mistake is named', () => {
+    const mistakes = {
+      'http://a:65536': /^the port of "a:65536" is above 65535$/,
+      [`http://a:${'9'.repeat(400)}`]: /above 65535/,
+      'http://a\u200b:1': /has the invisible character U\+200B$/,
+      'http://a%E2%80%8B:1': /U\+200B/,
+      'http://a\u00adb:1': /U\+00AD/,
+      'http://a\u200db:1': /U\+200D/,
+      'http://a\u0000:1': /U\+0000/,
+    };
+    for (const [text, mistake] of Object.entries(mistakes))
+      assert.match(findUrlMistake(['http://a:1', text]) ?? '', mistake);
+  });
+
+  it('what etcd can dial is no mistake', () => {
+    const hosts = ['a:65535', 'a:0', 'a:', ':1', 'a:000080', 'u:p@a:1', '[::1]:1', 'bücher:1'];
+    // The Persian name needs its non-joiner.
+    const urls = [...hosts, 'نامه\u200cای:1'].map((host) => `http://${host}`);
+    assert.equal(findUrlMistake([...urls, 'unix://a:88777']), undefined);
   });
 });

@@ -12,10 +12,12 @@ import { MemoryBackend, MemoryBackendDisk } from '../../../sim/memory-backend.ts
 import { MemoryFileSystem, PowerLossError } from '../../../sim/memory-file-system.ts';
 import { SeededRandom } from '../../../sim/seeded-random.ts';
 import { FOUNDER, SimMember } from '../../../sim/sim-member.ts';
+import { failTest } from '../../../support/contained-errors.ts';
 import { put, written } from '../../../support/server/requests.ts';
 import { START_PORTS } from '../../../support/server/start-ports.ts';
 
 const silent: Logger = {
+  contained: (_scope: string, error: unknown) => failTest(error),
   debug: () => undefined,
   info: () => undefined,
   warn: () => undefined,

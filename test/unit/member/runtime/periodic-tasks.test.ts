@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { InvariantError } from '../../../../src/base/assert.ts';
+import { BackendError } from '../../../../src/base/ports/backend.ts';
 import { PeriodicTasks } from '../../../../src/member/runtime/periodic-tasks.ts';
 import { SeededRandom } from '../../../sim/seeded-random.ts';
 import { SimScheduler } from '../../../sim/sim-scheduler.ts';
@@ -35,7 +36,7 @@ function setUp() {
     while (scheduler.monotonicMs() < endMs) await scheduler.step();
   };
   const logged = () => logger.lines.map(({ message }) => message);
-  return { periodic, member, fatal, slow, starts, pass, logged };
+  return { periodic, logger, member, fatal, slow, starts, pass, logged };
 }
 
 const failing = (error: Error) => ({
@@ -63,14 +64,26 @@ describe('periodic tasks', () => {
 
   it('NODE-I23: an error that repeats is logged once a minute, and is not fatal', async () => {
     const { periodic, fatal, pass, logged } = setUp();
-    periodic.atFixedRate(failing(new RangeError('no')));
+    periodic.atFixedRate(failing(new Error('no')));
     await pass(90_000);
     assert.deepEqual([logged(), fatal], [['failed to work', 'failed to work'], []]);
   });
 
-  it('NODE-I23: a broken invariant is fatal, and so is any error of an essential task', async () => {
+  it('NODE-I23: a bug is a contained error, and the task keeps its schedule', async () => {
+    const { periodic, logger, fatal, pass } = setUp();
+    logger.containedErrors = [];
+    const error = new InvariantError('bug');
+    periodic.atFixedRate(failing(error));
+    await pass(2500);
+    assert.deepEqual(
+      [logger.containedErrors, fatal],
+      [Array(2).fill({ scope: 'task', error }), []],
+    );
+  });
+
+  it('NODE-I23: a backend failure is fatal, and so is any error of an essential task', async () => {
     const { periodic, fatal, pass, logged } = setUp();
-    const errors = [new InvariantError('bug'), new RangeError('no')] as const;
+    const errors = [new BackendError('BACKEND_IO', 'bad'), new RangeError('no')] as const;
     periodic.atFixedRate(failing(errors[0]));
     periodic.atFixedRate({ ...failing(errors[1]), intervalMs: 1200, isEssential: true });
     await pass(1500);

@@ -327,6 +327,7 @@ describe('the memory budget of ranges', () => {
       throw new Error('unreadable');
     };
     await assert.rejects(async () => harness.store.range(ALL), /unreadable/);
+    assert.equal(harness.fatal.splice(0).length, 1);
     backend.getMany = getMany;
     assert.equal(ok(await harness.store.range(ALL)).kvs.length, 40);
     await harness.close();
@@ -337,6 +338,7 @@ describe('the memory budget of ranges', () => {
     const { backend } = harness.now;
     backend.getMany = async (_, keys) => keys.map(() => undefined);
     await assert.rejects(async () => harness.store.range(ALL), { code: 'BACKEND_CORRUPT' });
+    assert.equal(harness.fatal.splice(0).length, 1);
     await harness.close();
   });
 });

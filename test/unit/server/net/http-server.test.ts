@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { type IncomingMessage, request } from 'node:http';
+import { type IncomingMessage, type RequestListener, request } from 'node:http';
 import { connect, type Socket } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { describe, it, type TestContext } from 'node:test';
@@ -10,10 +10,36 @@ import {
   httpServer,
   PROBE_MS_MAX,
 } from '../../../../src/server/net/http-server.ts';
+import { RecordingLogger } from '../../../support/fakes/recording-logger.ts';
 import { openListener, portOf } from '../../../support/tls/listeners.ts';
 import { withTls } from '../../../support/tls/secured-listener.ts';
 
 describe('httpServer', () => {
+  const bug = new TypeError('planted');
+  const throwBug = (): never => {
+    throw bug;
+  };
+  const faulty: Record<string, RequestListener> = {
+    'the handler': throwBug,
+    'a listener for the body': (req) => req.on('data', throwBug),
+    'a listener of the response': (_req, response) => response.on('drain', throwBug).emit('drain'),
+  };
+  for (const [name, handler] of Object.entries(faulty)) {
+    it(`an exception in ${name} -> destroys that connection, and is a contained error`, async (t) => {
+      const log = Object.assign(new RecordingLogger(), { containedErrors: [] });
+      const listener = await openListener({ log });
+      t.after(() => listener.close());
+      const http = httpServer((req, response) =>
+        req.method === 'POST' ? handler(req, response) : response.end('served'),
+      );
+      listener.serve({ http, http2: (socket) => socket.destroy() });
+      const url = `http://127.0.0.1:${portOf(listener)}`;
+      await assert.rejects(fetch(url, { method: 'POST', body: 'x' }));
+      assert.equal(await (await fetch(url)).text(), 'served');
+      assert.deepEqual(log.containedErrors, [{ scope: 'request', error: bug }]);
+    });
+  }
+
   it('headers up to HTTP_HEADER_BYTES_MAX are accepted; longer ones get 431', async () => {
     const listener = await openListener({});
     const http = httpServer((req, response) => {

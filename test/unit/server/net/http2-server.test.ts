@@ -42,7 +42,7 @@ interface Setup {
   readonly handler?: RequestListener;
   readonly table?: ServiceTable;
   readonly http2?: Partial<Http2Options>;
-  readonly time?: Http2ServerPorts;
+  readonly time?: Omit<Http2ServerPorts, 'onError'>;
 }
 
 async function withServer(setup: Setup, use: (served: Served) => Promise<void>): Promise<void> {

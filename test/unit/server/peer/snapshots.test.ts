@@ -127,7 +127,7 @@ describe('snapshot transfer between peers', () => {
     a.snapshots.body = async function* () {
       yield randomBytes(1000);
       await until('the message', () => b.transport.meters.snapshotsReceiving === 1);
-      throw new TypeError('disk on fire');
+      throw new Error('disk on fire');
     };
     a.transport.send([snapshotMessage()]);
     await until('both ends', () => outcome() !== undefined && b.snapshots.failures.length > 0);
@@ -138,7 +138,7 @@ describe('snapshot transfer between peers', () => {
   });
 
   it('saving fails -> 500 with the reason, and the sender reports the snapshot lost (PEER-I6)', async () => {
-    b.snapshots.save = () => Promise.reject(new TypeError('no space left'));
+    b.snapshots.save = () => Promise.reject(new Error('no space left'));
     const response = await post((req) => req.end(framed(snapshotMessage())));
     assert.deepEqual(response, [500, 'failed to save KV snapshot (no space left)\n']);
     a.transport.send([snapshotMessage()]);
@@ -148,7 +148,7 @@ describe('snapshot transfer between peers', () => {
   });
 
   it('the sender cannot open the snapshot -> reported lost', async () => {
-    a.snapshots.open = () => Promise.reject(new TypeError('compacted away'));
+    a.snapshots.open = () => Promise.reject(new Error('compacted away'));
     a.transport.send([snapshotMessage()]);
     await until('the outcome', () => outcome() !== undefined);
     assert.equal(outcome(), `snapshot to ${B} lost`);
@@ -163,7 +163,7 @@ describe('snapshot transfer between peers', () => {
   it('SNAPSHOTS_SENDING_MAX are in flight -> another one is reported lost', async () => {
     const aborts: (() => void)[] = [];
     a.snapshots.open = () =>
-      new Promise((_, reject) => aborts.push(() => reject(new TypeError('aborted'))));
+      new Promise((_, reject) => aborts.push(() => reject(new Error('aborted'))));
     for (let i = 0; i < SNAPSHOTS_SENDING_MAX; i++) a.transport.send([snapshotMessage()]);
     await until('the snapshots', () => aborts.length === SNAPSHOTS_SENDING_MAX);
     assert.equal(outcome(), undefined);

@@ -10,7 +10,7 @@ import { PeerAgents } from '../../../../src/server/client/peer-agents.ts';
 import {
   ADDRESS_TIMEOUT_MS,
   DIALLING,
-  prepared,
+  dial,
   TCP_KEEPALIVE_MS,
 } from '../../../../src/server/platform/dialling.ts';
 import { realClock, realScheduler } from '../../../../src/server/platform/real-ports.ts';
@@ -71,7 +71,7 @@ describe('dialling', () => {
         addresses.map((address) => ({ address, family: 4 })),
       );
     };
-    const socket = prepared(connect({ ...DIALLING, host: 'peer.example', port, lookup }));
+    const socket = dial(() => connect({ ...DIALLING, host: 'peer.example', port, lookup }));
     const [error] = (await once(socket, 'close').catch((thrown: unknown) => [thrown])) as [Error];
     assert.match(error.message, /ECONNREFUSED 127\.0\.0\.1:\d+; .*ECONNREFUSED 127\.0\.0\.2:\d+$/);
   });

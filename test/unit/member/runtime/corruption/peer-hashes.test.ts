@@ -19,7 +19,7 @@ describe('peer hashes', () => {
         requestedUrls.push(peerURL);
         return peerURL === 'http://m2:2'
           ? Promise.resolve(HASH)
-          : Promise.reject(new TypeError(`no ${peerURL}`));
+          : Promise.reject(new Error(`no ${peerURL}`));
       },
     };
     const logger = new RecordingLogger();
@@ -48,9 +48,13 @@ describe('peer hashes', () => {
     assert.equal(logger.lines.length, 3);
   });
 
-  it('an InvariantError -> is rethrown, not reported as a peer failure', async () => {
+  it('an InvariantError -> is reported as a contained error, and the peer has no hash', async () => {
     const remote = { hashAt: () => Promise.reject(new InvariantError('broken')) };
-    const replies = askPeersOver(remote, new RecordingLogger())(clusterOf(2), 10);
-    await assert.rejects(replies, InvariantError);
+    const logger = Object.assign(new RecordingLogger(), { containedErrors: [] });
+    const [reply] = await askPeersOver(remote, logger)(clusterOf(2), 10);
+    assert.equal(reply?.hash, undefined);
+    assert.deepEqual(logger.containedErrors.slice(0, 1), [
+      { scope: 'peer', error: new InvariantError('broken') },
+    ]);
   });
 });

@@ -12,7 +12,7 @@ it('a stop with a database too large to write in time -> member/snap/db is skipp
   const sim = new SimMember(1);
   await sim.start();
   const warn = t.mock.fn();
-  const logger = { debug: warn, info: warn, warn, error: warn, fatal: warn };
+  const logger = { debug: warn, info: warn, warn, error: warn, fatal: warn, contained: warn };
   const writeState = t.mock.fn(() => Promise.resolve());
   const databaseFile = new DatabaseFile('/data/member/snap', {
     files: sim.files,

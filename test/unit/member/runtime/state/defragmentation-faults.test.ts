@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { BackendError } from '../../../../../src/base/ports/backend.ts';
+import { FileError } from '../../../../../src/base/ports/file-system.ts';
 import {
   DefragmentRequest,
   DefragmentResponse,
@@ -41,7 +42,10 @@ describe('a defragmentation', () => {
 
   for (const [error, code] of [
     [new BackendError('BACKEND_NO_SPACE', 'a full disk'), 'Unknown'],
-    [new Error('an unexpected error'), 'Internal'],
+    [
+      new FileError('FILE_IO', { path: '1.rows', message: 'a row file cannot be created' }),
+      'Internal',
+    ],
   ] as const) {
     it(`${error.message} -> only the Defragment call fails`, async (t) => {
       const sim = new SimMember(1);

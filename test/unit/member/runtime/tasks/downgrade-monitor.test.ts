@@ -9,9 +9,11 @@ import {
 } from '../../../../../src/member/runtime/tasks/downgrade-monitor.ts';
 import { SeededRandom } from '../../../../sim/seeded-random.ts';
 import { SimScheduler } from '../../../../sim/sim-scheduler.ts';
+import { failTest } from '../../../../support/contained-errors.ts';
 import { periodicTasks } from '../../../../support/server/periodic.ts';
 
 const silent = {
+  contained: (_scope: string, error: unknown) => failTest(error),
   debug: () => undefined,
   info: () => undefined,
   warn: () => undefined,

@@ -12,10 +12,12 @@ import {
 } from '../../../../../src/member/runtime/tasks/version-monitor.ts';
 import { SeededRandom } from '../../../../sim/seeded-random.ts';
 import { SimScheduler } from '../../../../sim/sim-scheduler.ts';
+import { failTest } from '../../../../support/contained-errors.ts';
 import { periodicTasks } from '../../../../support/server/periodic.ts';
 import { NO_VERSIONS } from '../../../../support/server/stub-member-ports.ts';
 
 const silent = {
+  contained: (_scope: string, error: unknown) => failTest(error),
   debug: () => undefined,
   info: () => undefined,
   warn: () => undefined,

@@ -9,6 +9,7 @@ import {
 } from '../../../../../src/member/runtime/writes/writes.ts';
 import { type ConfChange, ConfChangeType } from '../../../../../src/pb/index.ts';
 import type { ProposeOutcome } from '../../../../../src/raft/index.ts';
+import { failTest } from '../../../../support/contained-errors.ts';
 
 const APPENDED: ProposeOutcome = { kind: 'appended', index: 5, term: 2 };
 const PENDING: ProposeOutcome = { kind: 'dropped', reason: 'conf-change-pending' };
@@ -31,6 +32,7 @@ function setUp() {
     { requestTimeoutMs: 7000, maxRequestBytes: 0, priorityRequest: false, queuedBytesMax: 0 },
     {
       raft: raft as never,
+      fatal: failTest,
       ids: new RequestIds(1n, 0),
       clock,
       events,

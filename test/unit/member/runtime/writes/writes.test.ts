@@ -17,6 +17,7 @@ import {
 } from '../../../../../src/member/runtime/writes/writes.ts';
 import { InternalRaftRequest, PutRequest } from '../../../../../src/pb/index.ts';
 import type { ProposeOutcome, RoleName } from '../../../../../src/raft/index.ts';
+import { failTest } from '../../../../support/contained-errors.ts';
 import { FakeUnaryCall } from '../../../../support/server/fake-calls.ts';
 
 const FIRST_ID = 0xabcd_0000_0000_0101n;
@@ -52,6 +53,7 @@ function setUp(options: Partial<WritesOptions> = {}, canBind = true) {
     { ...OPTIONS, ...options },
     {
       raft,
+      fatal: failTest,
       events,
       wake: () => undefined,
       isCutOff: () => raft.isCutOff,

@@ -31,7 +31,11 @@ describe('url picker', () => {
     assert.equal(picker.pick().text, 'http://d:1');
   });
 
-  it('an invalid URL -> CONFIG_VALUE', () => {
-    assert.throws(() => parsePeerUrls(['nonsense']), { code: 'CONFIG_VALUE' });
+  it('an invalid URL -> is left out, and spaces around a valid one are ignored', () => {
+    const urls = parsePeerUrls(['nonsense', ' http://a:1 ']);
+    assert.deepEqual(
+      urls.map(({ text }) => text),
+      ['http://a:1'],
+    );
   });
 });
