@@ -1,8 +1,17 @@
 /** The event that a write produces. It is both the response and the watch notification. */
 import type { NodeView } from './node.ts';
 
-export type WriteAction =
-  'set' | 'create' | 'update' | 'compareAndSwap' | 'delete' | 'compareAndDelete' | 'expire';
+export const WRITE_ACTIONS = [
+  'set',
+  'create',
+  'update',
+  'compareAndSwap',
+  'delete',
+  'compareAndDelete',
+  'expire',
+] as const;
+
+export type WriteAction = (typeof WRITE_ACTIONS)[number];
 
 export interface TreeEvent {
   readonly action: WriteAction;

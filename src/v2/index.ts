@@ -3,11 +3,14 @@ export { TREE_ERROR_TEXTS, TreeError } from './errors.ts';
 export { EtcdV2Store, type StoreDocument } from './etcd-v2-store.ts';
 export { indexOf, isRemoval, type TreeEvent } from './event.ts';
 export type { Scope } from './history.ts';
-export { type ExpiryNs, NO_EXPIRY, type NodeView } from './node.ts';
+export type { Listing } from './listing.ts';
+export { type ExpiryNs, NO_EXPIRY, type NodeView, type V2Node } from './node.ts';
+export { parentOf } from './paths.ts';
 export {
   type CommittedRow,
   DRY_RUN_WRITES_MAX,
   FIRST_INDEX,
+  type InvalidRow,
   Replica,
   type TreeChanges,
 } from './replica.ts';
@@ -16,8 +19,9 @@ export {
   AUTH_DIRECTORY,
   AUTH_ENABLED_KEY,
   AUTH_ENABLED_PATH,
+  AUTH_ROOT_KEY,
+  decodeAuthEnabled,
   INDEX_KEY,
-  isAuthEnabledRow,
   isRowKey,
   ROW_END,
   ROW_PREFIX,

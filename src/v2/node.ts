@@ -35,8 +35,6 @@ export interface NodeView {
   readonly expiresNs: ExpiryNs;
   /** Remaining TTL at the time of the read or event; 0 if the node never expires. */
   readonly ttlS: number;
-  /** A directory's children. Set only in read responses. */
-  readonly nodes?: readonly NodeView[] | undefined;
 }
 
 const NS_PER_S = 1_000_000_000n;

@@ -36,7 +36,13 @@ export function isHidden(name: string): boolean {
   return name.startsWith('_');
 }
 
-/** Whether any component of `path` below its ancestor `directory` is hidden. */
-export function isHiddenIn(path: string, directory: string): boolean {
-  return path.slice(directory === ROOT ? 0 : directory.length).includes('/_');
+/** The closest ancestor of `path` that does not show it, because a hidden name lies between them. */
+export function hidingAncestor(path: string): string | undefined {
+  const slash = path.lastIndexOf('/_');
+  return slash < 0 ? undefined : path.slice(0, slash) || ROOT;
+}
+
+/** Whether a path has no empty name. The root has one. */
+export function hasOnlyNames(path: string): boolean {
+  return !path.endsWith('/') && !path.includes('//');
 }

@@ -3,12 +3,14 @@
  * yields the outcome and the rows to propose.
  */
 import { assert } from '../base/assert.ts';
+import type { Revision } from '../base/ids.ts';
 import { TreeCounters } from './counters.ts';
 import { TreeError } from './errors.ts';
-import type { TreeEvent } from './event.ts';
+import { indexOf, type TreeEvent } from './event.ts';
 import { EventHistory, type Scope } from './history.ts';
-import { EMPTY_DIRECTORY, type NodeView, type V2Node } from './node.ts';
-import { parentOf, ROOT } from './paths.ts';
+import { Listing, type ListingOptions } from './listing.ts';
+import { EMPTY_DIRECTORY, type V2Node } from './node.ts';
+import { hasOnlyNames, parentOf, ROOT } from './paths.ts';
 import type { WriteRequest } from './requests.ts';
 import {
   decodeEvent,
@@ -21,7 +23,7 @@ import {
   parseRowKey,
   type Row,
 } from './rows.ts';
-import { type Listing, V2Tree } from './tree.ts';
+import { V2Tree } from './tree.ts';
 import { type Watch, Watchers } from './watchers.ts';
 import { expire, type WriteContext, write } from './writes.ts';
 
@@ -53,7 +55,18 @@ export interface DryRunResult {
 export interface CommittedRow {
   readonly key: string;
   readonly value: Uint8Array | undefined;
+  readonly revision?: Revision;
 }
+
+/** A row that the v2 API cannot have written. */
+export interface InvalidRow {
+  readonly key: string;
+  readonly revision: Revision;
+  readonly reason: string;
+}
+
+/** Returns why `node` cannot be stored at `path`, or undefined if it can. */
+export type NodeCheck = (path: string, node: V2Node) => string | undefined;
 
 export class Replica {
   readonly #isReadOnly: (path: string) => boolean;
@@ -61,17 +74,32 @@ export class Replica {
   readonly #tree = new V2Tree();
   readonly #history = new EventHistory();
   readonly #watchers = new Watchers();
-  #index = FIRST_INDEX;
+  readonly #checkNode: NodeCheck | undefined;
+  readonly #invalidRows = new Map<string, InvalidRow>();
+  #storedIndex = FIRST_INDEX;
+  /** The highest index of any node or event. */
+  #usedIndex = 0;
 
   /** `fixed`: built-in directories. They are read-only, but their contents are writable. */
-  constructor(fixed: readonly string[] = []) {
+  constructor(fixed: readonly string[] = [], checkNode?: NodeCheck) {
+    this.#checkNode = checkNode;
     this.#isReadOnly = (path) => path === ROOT || fixed.includes(path);
     for (const path of fixed) this.#tree.put(path, EMPTY_DIRECTORY);
   }
 
-  /** The index of the last event. */
+  /** The index of the last event. It does not go back if a v3 client lowers or deletes its row. */
   get index(): number {
-    return this.#index;
+    return Math.max(this.#storedIndex, this.#usedIndex);
+  }
+
+  /** By key. While there is one, the replica may lack anything, and must not be served (TREE-I4). */
+  get invalidRows(): ReadonlyMap<string, InvalidRow> {
+    return this.#invalidRows;
+  }
+
+  /** The keys of the directory rows that other rows need. Those can be read, but are not listed. */
+  missingDirectoryKeys(): string[] {
+    return this.#tree.missingDirectories().map(nodeKey);
   }
 
   get watchers(): number {
@@ -83,19 +111,19 @@ export class Replica {
   }
 
   /** Returns a node and its children. Throws TreeError 100 or 104. */
-  list(path: string, listing: Listing): NodeView {
+  list(path: string, options: ListingOptions): Listing {
     const { gets } = this.counters;
-    if (listing.isRecursive) this.counters.recursiveGets++;
+    if (options.isRecursive) this.counters.recursiveGets++;
     gets.failed++;
-    const node = this.#tree.list(path, listing);
+    const listing = new Listing(this.#tree, path, options);
     gets.failed--;
     gets.good++;
-    return node;
+    return listing;
   }
 
   /** The names of a directory's children, unsorted. */
-  namesIn(path: string): ReadonlySet<string> {
-    return this.#tree.namesIn(path);
+  namesIn(path: string): string[] {
+    return [...this.#tree.childrenOf(path).keys()];
   }
 
   /**
@@ -103,7 +131,7 @@ export class Replica {
    * is older than the event history.
    */
   eventSince(scope: Scope, since: number): TreeEvent | undefined {
-    return this.#history.first(scope, since, this.#index);
+    return this.#history.first(scope, since, this.index);
   }
 
   watch(watch: Watch): void {
@@ -150,7 +178,9 @@ export class Replica {
 
   /** Applies committed rows and notifies watchers. */
   apply(changes: readonly CommittedRow[]): void {
-    for (const event of this.load(changes)) {
+    const events = this.load(changes);
+    if (this.#invalidRows.size > 0) this.retire();
+    for (const event of events) {
       this.counters.recordEvent(event);
       this.#watchers.tell(event);
     }
@@ -159,21 +189,47 @@ export class Replica {
   /** Loads rows without notifying watchers. Returns the events among them, oldest first. */
   load(changes: readonly CommittedRow[]): TreeEvent[] {
     const events: TreeEvent[] = [];
-    for (const { key, value } of changes) {
-      const parsed = parseRowKey(key);
-      if (parsed?.kind === 'node') this.#applyNode(parsed.path, value);
-      else if (value === undefined) continue;
-      else if (parsed?.kind === 'index') this.#index = decodeIndex(value);
-      else if (parsed?.kind === 'event') events.push(decodeEvent(value));
+    for (const row of changes) {
+      const { key, revision = 0 } = row;
+      const reason = this.#loadRow(row, events);
+      if (reason === undefined) this.#invalidRows.delete(key);
+      else this.#invalidRows.set(key, { key, revision, reason });
     }
     events.sort((a, b) => a.node.modifiedIndex - b.node.modifiedIndex);
     for (const event of events) this.#history.add(event);
     return events;
   }
 
-  #applyNode(path: string, value: Uint8Array | undefined): void {
-    if (value === undefined) this.#tree.remove(path);
-    else this.#tree.put(path, decodeNode(value));
+  /** Returns why the row is invalid, if it is. */
+  #loadRow({ key, value }: CommittedRow, events: TreeEvent[]): string | undefined {
+    const parsed = parseRowKey(key);
+    if (parsed?.kind === 'node') return this.#loadNode(parsed.path, value);
+    if (parsed === undefined || value === undefined) return undefined;
+    if (parsed.kind === 'index') {
+      const index = decodeIndex(value);
+      if (index === undefined) return 'its value is not a v2 index';
+      this.#storedIndex = index;
+      return undefined;
+    }
+    const event = decodeEvent({ key, value });
+    if (event === undefined) return 'its value is not the v2 event for that key';
+    this.#usedIndex = Math.max(this.#usedIndex, indexOf(event));
+    events.push(event);
+    return undefined;
+  }
+
+  #loadNode(path: string, value: Uint8Array | undefined): string | undefined {
+    if (!hasOnlyNames(path) || this.#isReadOnly(path))
+      return value === undefined ? undefined : 'no v2 node is stored at that path';
+    if (value === undefined) {
+      this.#tree.remove(path);
+      return undefined;
+    }
+    const node = decodeNode(value);
+    if (node === undefined) return 'its value is not a v2 node';
+    this.#tree.put(path, node);
+    this.#usedIndex = Math.max(this.#usedIndex, node.modifiedIndex);
+    return this.#checkNode?.(path, node);
   }
 
   #try(
@@ -183,7 +239,7 @@ export class Replica {
     const events: TreeEvent[] = [];
     const { result: outcomes, touched } = this.#tree.dryRun(() =>
       run((step) => {
-        const index = this.#index + events.length + 1;
+        const index = this.index + events.length + 1;
         const { tree, isReadOnly } = { tree: this.#tree, isReadOnly: this.#isReadOnly };
         const outcome = catchTreeError(() => step({ tree, index, nowNs, isReadOnly }));
         if (!(outcome instanceof TreeError)) events.push(outcome);
@@ -192,7 +248,7 @@ export class Replica {
     );
     if (events.length === 0) return { outcomes, changes: undefined };
     const rows = [
-      indexRow(this.#index + events.length),
+      indexRow(this.index + events.length),
       ...events.map((event) => eventRow(event, nowNs)),
     ];
     return { outcomes, changes: changesOf(touched, rows) };

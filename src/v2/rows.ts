@@ -5,10 +5,12 @@
  *     <prefix>index           the index of the last event, decimal
  *     <prefix>node<path>      a StoredNode
  *     <prefix>event/<000-999> a StoredEvent, by its index modulo 1000
+ *
+ * A v3 client can put anything there, so each decoder returns undefined for what v2 cannot have written.
  */
 import { fromLatin1, latin1 } from '../base/bytes.ts';
-import { StoredEvent, StoredNode, WireError } from '../pb/index.ts';
-import { indexOf, isRemoval, type TreeEvent, type WriteAction } from './event.ts';
+import { type MessageCodec, StoredEvent, StoredNode, WireError } from '../pb/index.ts';
+import { indexOf, isRemoval, type TreeEvent, WRITE_ACTIONS } from './event.ts';
 import { HISTORY_EVENTS } from './history.ts';
 import { type NodeView, shown, type V2Node } from './node.ts';
 
@@ -36,14 +38,13 @@ export function isRowKey(key: Uint8Array): boolean {
   return true;
 }
 
-/** For the value of {@link AUTH_ENABLED_KEY}. A v3 client may have put anything there. */
-export function isAuthEnabledRow(value: Uint8Array): boolean {
-  try {
-    return decodeNode(value).value === 'true';
-  } catch (error) {
-    if (error instanceof WireError) return false;
-    throw error;
-  }
+/** The row of the user without whom v2 auth cannot be enabled. */
+export const AUTH_ROOT_KEY: string = nodeKey(`${AUTH_DIRECTORY}/users/root`);
+
+/** What the row {@link AUTH_ENABLED_KEY} says; undefined if a v3 client has put something else there. */
+export function decodeAuthEnabled(value: Uint8Array): boolean | undefined {
+  const text = decodeNode(value)?.value;
+  return text === 'true' || text === 'false' ? text === 'true' : undefined;
 }
 
 /** A v3 key-value pair. The key is a byte string (latin1). */
@@ -74,20 +75,21 @@ export function nodeRow(path: string, node: V2Node): Row {
   return { key: nodeKey(path), value: StoredNode.encode(storedNode(node)) };
 }
 
-export function decodeNode(bytes: Uint8Array): V2Node {
-  return treeNode(StoredNode.decode(bytes));
+export function decodeNode(bytes: Uint8Array): V2Node | undefined {
+  const stored = decodeMessage(StoredNode, bytes);
+  return isWritten(stored) ? treeNode(stored) : undefined;
 }
 
 export function indexRow(index: number): Row {
   return { key: INDEX_KEY, value: fromLatin1(String(index)) };
 }
 
-export function decodeIndex(bytes: Uint8Array): number {
-  return Number(latin1(bytes));
+export function decodeIndex(bytes: Uint8Array): number | undefined {
+  const text = latin1(bytes);
+  return /^\d+$/.test(text) && Number(text) < Number.MAX_SAFE_INTEGER ? Number(text) : undefined;
 }
 
 export function eventRow(event: TreeEvent, timeNs: bigint): Row {
-  const slot = String(indexOf(event) % HISTORY_EVENTS).padStart(3, '0');
   const { action, node, prevNode, isRefresh: refresh } = event;
   const value = StoredEvent.encode({
     action,
@@ -97,20 +99,41 @@ export function eventRow(event: TreeEvent, timeNs: bigint): Row {
     refresh,
     timeNs,
   });
-  return { key: EVENT_PREFIX + slot, value };
+  return { key: eventKey(indexOf(event)), value };
 }
 
-export function decodeEvent(bytes: Uint8Array): TreeEvent {
-  const stored = StoredEvent.decode(bytes);
+function eventKey(index: number): string {
+  return EVENT_PREFIX + String(index % HISTORY_EVENTS).padStart(3, '0');
+}
+
+export function decodeEvent({ key, value }: Row): TreeEvent | undefined {
+  const stored = decodeMessage(StoredEvent, value);
+  if (!isWritten(stored?.node) || key !== eventKey(stored.node.modifiedIndex)) return undefined;
+  const action = WRITE_ACTIONS.find((known) => known === stored.action);
+  if (action === undefined) return undefined;
   const path = latin1(stored.path);
   const prevNode =
     stored.prevNode === undefined
       ? undefined
       : shown(path, treeNode(stored.prevNode), stored.timeNs);
-  const action = stored.action as WriteAction;
-  const node = shown(path, treeNode(stored.node ?? StoredNode.create({})), stored.timeNs);
+  const node = shown(path, treeNode(stored.node), stored.timeNs);
   const event = { action, node, prevNode, isRefresh: stored.refresh };
   return isRemoval(event) ? { ...event, node: { ...node, value: undefined } } : event;
+}
+
+function decodeMessage<T>(codec: MessageCodec<T>, bytes: Uint8Array): T | undefined {
+  try {
+    return codec.decode(bytes);
+  } catch (error) {
+    if (error instanceof WireError) return undefined;
+    throw error;
+  }
+}
+
+/** An empty value, and some texts, decode as a message without fields. A larger index saturates. */
+function isWritten(node: StoredNode | undefined): node is StoredNode {
+  const index = node?.modifiedIndex ?? 0;
+  return index > 0 && index < Number.MAX_SAFE_INTEGER;
 }
 
 function storedNode(node: V2Node | NodeView): StoredNode {

@@ -2,29 +2,15 @@
  * The in-memory tree of v2 files and directories. Changes can be rolled back, so that requests can
  * be dry-run before they are committed.
  */
-import { assert, defined } from '../base/assert.ts';
+import { assert } from '../base/assert.ts';
 import { TreeError } from './errors.ts';
-import {
-  EMPTY_DIRECTORY,
-  type ExpiryNs,
-  NO_EXPIRY,
-  type NodeView,
-  shown,
-  type V2Node,
-} from './node.ts';
-import { childOf, isHidden, nameOf, parentOf, ROOT, stepsTo } from './paths.ts';
-
-export interface Listing {
-  /** Lists the whole subtree, not only the direct children. */
-  readonly isRecursive: boolean;
-  readonly isSorted: boolean;
-  readonly nowNs: bigint;
-}
+import { EMPTY_DIRECTORY, type ExpiryNs, NO_EXPIRY, type V2Node } from './node.ts';
+import { childOf, nameOf, parentOf, ROOT, stepsTo } from './paths.ts';
 
 export class V2Tree {
   readonly #nodes = new Map<string, V2Node>([[ROOT, EMPTY_DIRECTORY]]);
-  /** The child names of each non-empty directory. */
-  readonly #names = new Map<string, Set<string>>();
+  /** The children of each non-empty directory, by name. */
+  readonly #children = new Map<string, Map<string, V2Node>>();
   /** The expiration time of each node that has a TTL. */
   readonly #expirations = new Map<string, ExpiryNs>();
   /** During a dry run: the original node at each changed path, or undefined if there was none. */
@@ -51,16 +37,14 @@ export class V2Tree {
     throw new TreeError(100, path);
   }
 
-  /** The names of a directory's children, unsorted. */
-  namesIn(path: string): ReadonlySet<string> {
-    return this.#names.get(path) ?? NO_NAMES;
+  /** A directory's children by name, unsorted. */
+  childrenOf(path: string): ReadonlyMap<string, V2Node> {
+    return this.#children.get(path) ?? NO_CHILDREN;
   }
 
-  /** Returns a node and its children, except hidden ones. Throws as {@link get} does. */
-  list(path: string, listing: Listing): NodeView {
-    const node = this.get(path);
-    const itself = shown(path, node, listing.nowNs);
-    return node.isDirectory ? { ...itself, nodes: this.#listChildren(path, listing) } : itself;
+  /** The paths that have children, but are not directories. Only v3 writes cause them. */
+  missingDirectories(): string[] {
+    return [...this.#children.keys()].filter((path) => this.find(path)?.isDirectory !== true);
   }
 
   hasEnded(nowNs: bigint): boolean {
@@ -83,9 +67,9 @@ export class V2Tree {
     else this.#expirations.set(path, node.expiresNs);
     if (path === ROOT) return;
     const directory = parentOf(path);
-    const names = this.#names.get(directory);
-    if (names === undefined) this.#names.set(directory, new Set([nameOf(path)]));
-    else names.add(nameOf(path));
+    const children = this.#children.get(directory);
+    if (children === undefined) this.#children.set(directory, new Map([[nameOf(path), node]]));
+    else children.set(nameOf(path), node);
   }
 
   /** Removes one node. The caller must remove its children. */
@@ -96,9 +80,9 @@ export class V2Tree {
     this.#nodes.delete(path);
     this.#expirations.delete(path);
     const directory = parentOf(path);
-    const names = this.#names.get(directory);
-    names?.delete(nameOf(path));
-    if (names?.size === 0) this.#names.delete(directory);
+    const children = this.#children.get(directory);
+    children?.delete(nameOf(path));
+    if (children?.size === 0) this.#children.delete(directory);
   }
 
   /** The paths of all descendants, parents before children. */
@@ -106,7 +90,7 @@ export class V2Tree {
     const found: string[] = [];
     const stack = [directory];
     for (let at = stack.pop(); at !== undefined; at = stack.pop()) {
-      for (const name of this.namesIn(at)) {
+      for (const name of this.childrenOf(at).keys()) {
         const path = childOf(at, name);
         found.push(path);
         stack.push(path);
@@ -140,20 +124,6 @@ export class V2Tree {
     if (this.#undoLog === undefined || this.#undoLog.has(path)) return;
     this.#undoLog.set(path, this.#nodes.get(path));
   }
-
-  #listChildren(directory: string, listing: Listing): NodeView[] {
-    const names = [...this.namesIn(directory)].filter((name) => !isHidden(name));
-    if (listing.isSorted) names.sort();
-    return names.map((name) => {
-      const path = childOf(directory, name);
-      if (listing.isRecursive) return this.list(path, listing);
-      return shown(
-        path,
-        defined(this.#nodes.get(path), 'each name in a directory must have a node'),
-        listing.nowNs,
-      );
-    });
-  }
 }
 
-const NO_NAMES: ReadonlySet<string> = new Set();
+const NO_CHILDREN: ReadonlyMap<string, V2Node> = new Map();

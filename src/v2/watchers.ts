@@ -1,7 +1,7 @@
 /** The active v2 watches, each on a node or a subtree. */
 import { indexOf, type TreeEvent } from './event.ts';
 import { isIn, type Scope } from './history.ts';
-import { isBelow, isHiddenIn, parentOf, ROOT } from './paths.ts';
+import { hidingAncestor, isBelow, parentOf, ROOT } from './paths.ts';
 import { AUTH_DIRECTORY } from './rows.ts';
 
 export interface Watch extends Scope {
@@ -18,6 +18,8 @@ export interface Watch extends Scope {
 export class Watchers {
   readonly #byPath = new Map<string, Set<Watch>>();
   #count = 0;
+  /** The length of the longest path that was ever watched. */
+  #pathLengthMax = 0;
 
   get count(): number {
     return this.#count;
@@ -28,6 +30,7 @@ export class Watchers {
     if (atPath === undefined) this.#byPath.set(watch.path, new Set([watch]));
     else atPath.add(watch);
     this.#count++;
+    this.#pathLengthMax = Math.max(this.#pathLengthMax, watch.path.length);
   }
 
   remove(watch: Watch): void {
@@ -60,9 +63,11 @@ export class Watchers {
   #candidatesFor(event: TreeEvent): Watch[] {
     const { path, isDirectory } = event.node;
     const groups: Iterable<Watch>[] = [];
-    for (let at = path; ; at = parentOf(at)) {
-      // A watch on a directory does not see its hidden descendants.
-      if (at === path || !isHiddenIn(path, at)) groups.push(this.#byPath.get(at) ?? []);
+    // A watch on a directory does not see its hidden descendants.
+    const hiding = hidingAncestor(path);
+    for (let at = path; at !== hiding; at = parentOf(at)) {
+      // Looking up every ancestor of a very deep path would take quadratic time.
+      if (at.length <= this.#pathLengthMax) groups.push(this.#byPath.get(at) ?? []);
       if (at === ROOT) break;
     }
     if (isDirectory)

@@ -102,7 +102,7 @@ function remove(
   const existing = tree.get(path);
   if (existing.isDirectory && !isRecursive) {
     if (!isDirectory) throw new TreeError(102, path);
-    if (tree.namesIn(path).size > 0) throw new TreeError(108, path);
+    if (tree.childrenOf(path).size > 0) throw new TreeError(108, path);
   }
   return deleteNode(path, existing, 'delete', context);
 }

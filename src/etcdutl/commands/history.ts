@@ -64,22 +64,24 @@ async function run(
   const values = versions.map(({ row, isDelete }) =>
     flags.isSet('show-values') && !isDelete ? row?.value : undefined,
   );
+  // One version at a time, since all values together can exceed the longest string.
   if (format === 'json') {
-    const all = rows.map((row, at) => ({
-      ...row,
-      value: values[at] && Buffer.from(values[at]).toString('base64'),
-    }));
-    return print(jsonLine({ versions: all, not_asked: notAsked }));
+    print('{"versions":[');
+    for (const [at, row] of rows.entries()) {
+      const value = values[at] && Buffer.from(values[at]).toString('base64');
+      print(`${at === 0 ? '' : ','}${jsonLine({ ...row, value }).trimEnd()}`);
+    }
+    return print(`],${jsonLine({ not_asked: notAsked }).slice(1)}`);
   }
   const heads = Object.keys(rows[0] ?? {}).map((head) => head.toUpperCase());
   const [head, ...lines] = alignedLines([
     heads,
     ...rows.map((row) => Object.values(row).map((cell) => String(cell ?? ''))),
   ]);
-  const body = lines.flatMap((line, at) =>
-    values[at] === undefined ? [line] : [line, `  ${printableBytes(values[at])}`],
-  );
-  print(`${[head, ...body, ...notAskedLines(notAsked)].join('\n')}\n`);
+  print(`${head}\n`);
+  for (const [at, line] of lines.entries())
+    print(values[at] === undefined ? `${line}\n` : `${line}\n  ${printableBytes(values[at])}\n`);
+  for (const line of notAskedLines(notAsked)) print(`${line}\n`);
 }
 
 function rowOf({ revision, isDelete, row }: KeyVersion, author: AuditedChange | undefined) {

@@ -1,6 +1,10 @@
 /** The stored form of v2 users and roles. */
 import { fromLatin1, latin1 } from '../../base/bytes.ts';
 import { utf8Bytes, utf8Text } from '../../base/utf8.ts';
+import { AUTH_DIRECTORY, AUTH_ENABLED_PATH, parentOf, type V2Node } from '../../v2/index.ts';
+
+export const USERS: string = `${AUTH_DIRECTORY}/users`;
+export const ROLES: string = `${AUTH_DIRECTORY}/roles`;
 
 export const ROOT_NAME = 'root';
 /** The role of unauthenticated clients. */
@@ -36,15 +40,34 @@ export function recordText(record: User | Role): string {
   return latin1(utf8Bytes(JSON.stringify(record)));
 }
 
-/** Returns undefined unless `value` is a JSON object, as every value from `recordText` is. */
+/** For a value that has passed {@link checkAuthNode}. Returns undefined unless it is JSON. */
 export function parseRecord<T extends User | Role>(value: string): T | undefined {
   try {
-    const record: unknown = JSON.parse(utf8Text(fromLatin1(value)) ?? '');
-    return typeof record === 'object' && record !== null ? (record as T) : undefined;
+    return JSON.parse(utf8Text(fromLatin1(value)) ?? '') as T;
   } catch (error) {
     if (error instanceof SyntaxError) return undefined;
     throw error;
   }
+}
+
+/** Returns why a node that decides access cannot be trusted, or undefined if it can. */
+export function checkAuthNode(path: string, { value }: V2Node): string | undefined {
+  if (!path.startsWith(AUTH_DIRECTORY)) return undefined;
+  if (path === AUTH_ENABLED_PATH)
+    return value === 'true' || value === 'false' ? undefined : 'it says neither true nor false';
+  if (parentOf(path) === USERS) {
+    const user = parseRecord<User>(value);
+    const isUser = typeof user?.password === 'string' && isList(user.roles);
+    return isUser ? undefined : 'its value is not a v2 user';
+  }
+  if (parentOf(path) !== ROLES) return undefined;
+  const kv = parseRecord<Role>(value)?.permissions?.kv;
+  return kv && isList(kv.read) && isList(kv.write) ? undefined : 'its value is not a v2 role';
+}
+
+function isList(list: unknown): boolean {
+  const texts = list ?? [];
+  return Array.isArray(texts) && texts.every((text) => typeof text === 'string');
 }
 
 /** Whether any pattern matches `key` and, if `isRecursive`, everything under it. */

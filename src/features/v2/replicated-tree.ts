@@ -6,6 +6,7 @@
 import { defined } from '../../base/assert.ts';
 import type { CodedError } from '../../base/coded-error.ts';
 import type { Clock } from '../../base/ports/clock.ts';
+import type { Logger } from '../../base/ports/logger.ts';
 import type { Scheduler, Timer } from '../../base/ports/scheduler.ts';
 import { spaceCost } from '../../member/apply/space-cost.ts';
 import { ServerError } from '../../member/cluster/server-error.ts';
@@ -25,6 +26,7 @@ import { proposeAsRoot, transaction, unguarded } from './transaction.ts';
 import { TreeFollower } from './tree-follower.ts';
 import type { TreeImport } from './tree-import.ts';
 import { Turns } from './turns.ts';
+import type { V2UnavailableError } from './unavailable-error.ts';
 
 /** Interval between checks for expired nodes. */
 const EXPIRY_INTERVAL_MS = 500;
@@ -38,6 +40,8 @@ const NS_PER_MS = 1_000_000n;
 /** The result of a write: its event, a v2 store error, or the error of the failed proposal. */
 export type WriteOutcome = TreeEvent | TreeError | CodedError<string>;
 
+type Fail = (error: CodedError<string>) => void;
+
 interface WaitingWrite {
   readonly request: WriteRequest;
   readonly done: (outcome: WriteOutcome) => void;
@@ -46,6 +50,7 @@ interface WaitingWrite {
 export interface ReplicatedTreePorts {
   readonly member: MemberView & { readonly hub: WatchHub };
   readonly clock: Clock;
+  readonly logger: Logger;
   readonly scheduler: Scheduler;
   /** Creates an empty replica. */
   readonly empty: () => Replica;
@@ -53,11 +58,14 @@ export interface ReplicatedTreePorts {
   readonly pendingImport?: TreeImport | undefined;
 }
 
+/** The callbacks of requests must not throw. Any exception in here reloads the replica. */
 export class ReplicatedTree {
   readonly #ports: ReplicatedTreePorts;
   readonly #follower: TreeFollower;
   readonly #turns: Turns;
   #writes: WaitingWrite[] = [];
+  /** The writes of the proposal in flight. */
+  #batch: WaitingWrite[] = [];
   /** Requests that wait for the replica to load. */
   readonly #pendingReads: (() => void)[] = [];
   /** The MVCC stores that the replica has caught up with. Weak, so that replaced ones are freed. */
@@ -82,6 +90,7 @@ export class ReplicatedTree {
       member,
       hub: member.hub,
       scheduler,
+      logger: ports.logger,
       empty,
       turns,
       onChange,
@@ -91,10 +100,13 @@ export class ReplicatedTree {
   start(): void {
     this.#followedStores.add(this.#ports.member.store);
     this.#follower.start();
-    this.#timer = this.#ports.scheduler.every(EXPIRY_INTERVAL_MS, () => {
-      this.#isExpiryDue = this.replica.hasEnded(this.#expiryNs);
-      this.#schedule();
-    });
+    this.#timer = this.#ports.scheduler.every(
+      EXPIRY_INTERVAL_MS,
+      this.#contain(() => {
+        this.#isExpiryDue = this.problem === undefined && this.replica.hasEnded(this.#expiryNs);
+        this.#schedule();
+      }),
+    );
   }
 
   stop(): void {
@@ -108,6 +120,11 @@ export class ReplicatedTree {
     return this.#follower.replica;
   }
 
+  /** While there is one, all reads and writes fail with it. */
+  get problem(): V2UnavailableError | undefined {
+    return this.#follower.problem;
+  }
+
   get nowNs(): bigint {
     return BigInt(Math.floor(this.#ports.clock.wallMs())) * NS_PER_MS;
   }
@@ -116,39 +133,72 @@ export class ReplicatedTree {
    * Calls `run` once the replica is loaded, and includes the last installed snapshot: until then, a
    * new member's replica is empty, and has auth disabled. Its data may still be stale.
    */
-  whenReady(run: () => void): void {
+  whenReady(run: () => void, fail: Fail): void {
     const { store } = this.#ports.member;
-    if (!this.#isOpen || !this.#follower.isReady) this.#pendingReads.push(run);
+    const { problem } = this;
+    if (problem !== undefined) fail(problem);
+    else if (!this.#isOpen || !this.#follower.isReady)
+      this.#pendingReads.push(() => this.whenReady(run, fail));
     else if (this.#followedStores.has(store)) run();
     else {
       this.#follower.whenCaughtUp(() => {
         this.#followedStores.add(store);
-        this.whenReady(run);
+        this.whenReady(run, fail);
       });
     }
   }
 
   /** Linearizable read: calls `run` once the replica has every write acknowledged before now. */
-  whenCurrent(run: () => void, fail: (error: ServerError) => void): void {
-    const catchUp = (): void => this.#follower.whenCaughtUp(() => this.whenReady(run));
+  whenCurrent(run: () => void, fail: Fail): void {
+    const catchUp = (): void => this.#follower.whenCaughtUp(() => this.whenReady(run, fail));
     this.#ports.member.linearizable({ run: catchUp, fail });
   }
 
   /** Queues a write. `done` is called exactly once. */
   write(request: WriteRequest, done: (outcome: WriteOutcome) => void): void {
+    const { problem } = this;
+    if (problem !== undefined) return done(problem);
     this.#writes.push({ request, done });
     this.#schedule();
   }
 
+  /** Wraps a callback of a timer or a proposal, whose caller must not see an exception. */
+  #contain<Arguments extends unknown[]>(
+    callback: (...values: Arguments) => void,
+  ): (...values: Arguments) => void {
+    return (...values) => {
+      try {
+        callback(...values);
+      } catch (error) {
+        this.#isProposing = false;
+        this.#writes = [...this.#batch.splice(0), ...this.#writes];
+        this.#follower.fail(error);
+      }
+    };
+  }
+
   #onReplicaChange(): void {
+    if (!this.#rejectWrites()) this.#startImport();
+    for (const retry of this.#pendingReads.splice(0)) retry();
+    this.#schedule();
+  }
+
+  /** Fails the queued writes if there is a problem. Returns whether there is one. */
+  #rejectWrites(): boolean {
+    const { problem } = this;
+    if (problem !== undefined) for (const { done } of this.#writes.splice(0)) done(problem);
+    return problem !== undefined;
+  }
+
+  #startImport(): void {
     const pendingImport = this.#pendingImport;
     this.#pendingImport = undefined;
-    pendingImport?.run(() => {
-      this.#isOpen = true;
-      this.#onReplicaChange();
-    });
-    for (const run of this.#pendingReads.splice(0)) this.whenReady(run);
-    this.#schedule();
+    pendingImport?.run(
+      this.#contain(() => {
+        this.#isOpen = true;
+        this.#onReplicaChange();
+      }),
+    );
   }
 
   /** Batches the writes of one event loop turn, and those that arrive during a proposal. */
@@ -156,10 +206,12 @@ export class ReplicatedTree {
     const hasWork = this.#writes.length > 0 || this.#isExpiryDue || this.#turns.hasTicket;
     if (this.#isScheduled || this.#isProposing || !hasWork) return;
     this.#isScheduled = true;
-    this.#ports.scheduler.defer(() => {
-      this.#isScheduled = false;
-      if (this.#isOpen && this.#follower.isReady) this.#next();
-    });
+    this.#ports.scheduler.defer(
+      this.#contain(() => {
+        this.#isScheduled = false;
+        if (!this.#rejectWrites() && this.#isOpen && this.#follower.isReady) this.#next();
+      }),
+    );
   }
 
   #next(): void {
@@ -176,16 +228,18 @@ export class ReplicatedTree {
    * Dry-runs the writes, and proposes their changes as one transaction. `isCurrent` means that the
    * replica is known to have every write that was committed before the batch arrived.
    */
-  #executeBatch(batch: readonly WaitingWrite[], isCurrent: boolean): void {
+  #executeBatch(batch: WaitingWrite[], isCurrent: boolean): void {
+    this.#batch = batch;
     const requests = batch.map(({ request }) => request);
     const { outcomes, changes } = this.replica.try(requests, this.nowNs);
     this.#isProposing = true;
     const onResult = (result: BatchResult): void => {
       this.#isProposing = false;
-      if (result === 'outdated') this.#writes = [...batch, ...this.#writes];
+      const writes = batch.splice(0);
+      if (result === 'outdated') this.#writes = [...writes, ...this.#writes];
       else {
         const error = result === 'done' ? undefined : result;
-        batch.forEach(({ request, done }, at) => {
+        writes.forEach(({ request, done }, at) => {
           const outcome = error ?? defined(outcomes[at], 'each write must have an outcome');
           if (outcome instanceof TreeError) this.replica.counters.countFailure(actionOf(request));
           done(outcome);
@@ -196,7 +250,11 @@ export class ReplicatedTree {
     if (changes !== undefined) this.#propose(this.#guarded(changes), onResult);
     else if (isCurrent) onResult('done');
     // Every write failed, perhaps only because the replica is stale. Catch up and retry.
-    else this.whenCurrent(() => this.#executeBatch(batch, true), onResult);
+    else
+      this.whenCurrent(
+        this.#contain(() => this.#executeBatch(batch, true)),
+        this.#contain(onResult),
+      );
   }
 
   /** This member deletes nodes whose expiration time is at or before this cutoff. */
@@ -242,8 +300,9 @@ export class ReplicatedTree {
     return transaction({ ...changes, removed }, this.#follower.indexRevision, this.#newTicket);
   }
 
-  #propose(request: TxnRequest, onResult: (result: BatchResult) => void): void {
+  #propose(request: TxnRequest, done: (result: BatchResult) => void): void {
     const { member } = this.#ports;
+    const onResult = this.#contain(done);
     if (!member.quota.hasRoomFor(spaceCost({ kind: 'txn', request }))) {
       const noSpace = new ServerError('SERVER_NO_SPACE', 'database space exceeded');
       member.quota.raiseAlarm(() => onResult(noSpace));
@@ -259,7 +318,7 @@ export class ReplicatedTree {
 /** The part of the tree that request handlers use. */
 export type SharedTree = Pick<
   ReplicatedTree,
-  'replica' | 'nowNs' | 'whenReady' | 'whenCurrent' | 'write'
+  'replica' | 'problem' | 'nowNs' | 'whenReady' | 'whenCurrent' | 'write'
 >;
 
 /** The batch was committed, lost a race and must be retried, or failed with an error. */

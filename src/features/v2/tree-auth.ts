@@ -13,15 +13,14 @@ import {
   fullRole,
   GUEST_NAME,
   parseRecord,
+  ROLES,
   ROOT_NAME,
   type Role,
   recordText,
+  USERS,
   type User,
 } from './auth-records.ts';
 import type { SharedTree, WriteOutcome } from './replicated-tree.ts';
-
-const USERS = `${DIRECTORY}/users`;
-const ROLES = `${DIRECTORY}/roles`;
 
 export interface TreeAuthPorts {
   readonly tree: SharedTree;
@@ -35,12 +34,13 @@ export class TreeAuth {
     this.#ports = ports;
   }
 
+  /** Also true while the replica cannot be trusted to say. */
   get isEnabled(): boolean {
-    return this.#value(ENABLED) === 'true';
+    return this.#ports.tree.problem !== undefined || this.#value(ENABLED) === 'true';
   }
 
   get users(): User[] {
-    const names = [...this.#ports.tree.replica.namesIn(USERS)].sort();
+    const names = this.#ports.tree.replica.namesIn(USERS).sort();
     return names.flatMap((name) => this.user(name) ?? []);
   }
 
@@ -51,7 +51,7 @@ export class TreeAuth {
 
   /** Looks up a user. The user `root` always has the role `root`, even if its record omits it. */
   user(name: string): User | undefined {
-    const value = this.#value(`${USERS}/${name}`);
+    const value = this.#record(USERS, name);
     const user = value === undefined ? undefined : parseRecord<User>(value);
     if (user === undefined || name !== ROOT_NAME) return user;
     return { ...user, roles: [...new Set([...(user.roles ?? []), ROOT_NAME])] };
@@ -59,14 +59,14 @@ export class TreeAuth {
 
   role(name: string): Role | undefined {
     if (name === ROOT_NAME) return fullRole(ROOT_NAME);
-    const value = this.#value(`${ROLES}/${name}`);
+    const value = this.#record(ROLES, name);
     return value === undefined ? undefined : parseRecord<Role>(value);
   }
 
   /** Resolves once the replica has loaded. Before that, auth appears to be disabled. */
   loaded(): Promise<void> {
-    return new Promise((resolve) => {
-      this.#ports.tree.whenReady(resolve);
+    return new Promise((resolve, reject) => {
+      this.#ports.tree.whenReady(resolve, reject);
     });
   }
 
@@ -101,7 +101,7 @@ export class TreeAuth {
     );
     const setup = [...directories, this.#write(setRequest(ENABLED, 'false', false))];
     const outcome = this.#write(setRequest(`${DIRECTORY}/${name}`, recordText(record), false));
-    await Promise.all(setup);
+    await Promise.all([...setup, outcome]);
     return !((await outcome) instanceof TreeError);
   }
 
@@ -130,6 +130,11 @@ export class TreeAuth {
     const user = this.user(name);
     const hash = user === undefined ? undefined : Uint8Array.from(user.password, codeOf);
     return (await this.#ports.passwords.check({ name, password, hash }, caller)) ? user : undefined;
+  }
+
+  /** A name with a slash would lead to a node that `checkAuthNode` has not seen as a record. */
+  #record(directory: string, name: string): string | undefined {
+    return name.includes('/') ? undefined : this.#value(`${directory}/${name}`);
   }
 
   #value(path: string): string | undefined {

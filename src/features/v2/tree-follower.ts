@@ -1,9 +1,13 @@
-/** Keeps the local v2 replica in sync with the MVCC store: loads its rows, then watches them. */
+/**
+ * Keeps the local v2 replica in sync with the MVCC store: loads its rows, then watches them. It decides
+ * whether the replica may be served (V2-I7).
+ */
 
 import { assert, defined } from '../../base/assert.ts';
 import { fromLatin1, keySuccessor, latin1 } from '../../base/bytes.ts';
 import type { Revision } from '../../base/ids.ts';
-import type { Scheduler } from '../../base/ports/scheduler.ts';
+import type { Logger } from '../../base/ports/logger.ts';
+import type { Scheduler, Timer } from '../../base/ports/scheduler.ts';
 import { joinUnspooled } from '../../base/spool.ts';
 import type { MemberView } from '../../member/runtime/member-view.ts';
 import { MvccError, type WatchHub, type WatchStream } from '../../mvcc/index.ts';
@@ -15,21 +19,32 @@ import {
   WatchRequest,
   WatchResponse,
 } from '../../pb/index.ts';
-import { type CommittedRow, INDEX_KEY, type Replica, ROW_SPAN } from '../../v2/index.ts';
+import {
+  type CommittedRow,
+  INDEX_KEY,
+  type InvalidRow,
+  type Replica,
+  ROW_PREFIX,
+  ROW_SPAN,
+} from '../../v2/index.ts';
 import type { Turns } from './turns.ts';
+import { shownKey, V2UnavailableError } from './unavailable-error.ts';
 
 const { start: FIRST_KEY, end: END_KEY } = ROW_SPAN;
 /** Page size for loading the rows. */
 const PAGE_ROWS = 1000;
+/** The pause before a reload after an exception. It doubles until a load succeeds. */
+const RETRY_MS = { first: 500, max: 30_000 };
 
 export interface FollowerPorts {
-  readonly member: Pick<MemberView, 'store' | 'fatal'>;
+  readonly member: Pick<MemberView, 'store' | 'requestFailed' | 'v2Protection'>;
+  readonly logger: Logger;
   readonly hub: WatchHub;
   readonly scheduler: Scheduler;
   /** Creates an empty replica. */
   readonly empty: () => Replica;
   readonly turns: Pick<Turns, 'note' | 'clear'>;
-  /** Called when the replica has loaded, and after each change. */
+  /** Called when the replica has loaded, after each change, and after an exception. */
   readonly onChange: () => void;
 }
 
@@ -46,6 +61,12 @@ export class TreeFollower {
   /** Mod revision of `INDEX_KEY`; 0 if the key does not exist. */
   #indexRevision: Revision = 0;
   #isReady = false;
+  /** From an exception until the next complete load. */
+  #hasFailed = false;
+  #retryMs = RETRY_MS.first;
+  #restart: Timer | undefined;
+  /** The invalid row that the log has named last. */
+  #reported: InvalidRow | undefined;
   #isStopped = false;
 
   constructor(ports: FollowerPorts) {
@@ -67,33 +88,62 @@ export class TreeFollower {
     return this.#isReady;
   }
 
+  /** Why requests must fail. Undefined also during an ordinary load, for which they wait. */
+  get problem(): V2UnavailableError | undefined {
+    if (this.#hasFailed)
+      return new V2UnavailableError('this member reloads its keys after an internal error');
+    const row = this.#invalidRow;
+    return row && V2UnavailableError.forRow(row, this.#ports.member.v2Protection.isActive);
+  }
+
+  get #invalidRow(): InvalidRow | undefined {
+    const { invalidRows } = this.#replica;
+    return this.#isReady && invalidRows.size > 0 ? invalidRows.values().next().value : undefined;
+  }
+
   start(): void {
-    this.#load().catch((error: unknown) => {
-      if (!this.#isStopped) this.#ports.member.fatal(error);
-    });
+    this.#load().catch((error: unknown) => this.fail(error));
   }
 
   stop(): void {
     this.#isStopped = true;
+    this.#restart?.cancel();
     this.#stream?.close();
     this.#stream = undefined;
   }
 
+  /** Reports an exception that may have left the replica half changed, and loads another. */
+  fail(error: unknown): void {
+    if (this.#isStopped) return;
+    this.#hasFailed = true;
+    this.#reload(this.#retryMs);
+    this.#retryMs = Math.min(2 * this.#retryMs, RETRY_MS.max);
+    this.#ports.member.requestFailed(error);
+    this.#replica.retire();
+    this.#ports.onChange();
+    for (const { run } of this.#waiting.splice(0)) run();
+  }
+
   /**
-   * Calls `run` once the replica has caught up with the local MVCC store. The replica can lag after
-   * a raft snapshot is installed.
+   * Calls `run` once the replica has caught up with the local MVCC store, or has a {@link problem}. The
+   * replica can lag after a raft snapshot is installed.
    */
   whenCaughtUp(run: () => void): void {
-    const { member } = this.#ports;
+    const { member, scheduler } = this.#ports;
     const request = RangeRequest.create({ key: fromLatin1(INDEX_KEY), keysOnly: true });
-    Promise.resolve(member.store.range(request))
-      .then((response) => {
-        if (response instanceof MvccError) return this.whenCaughtUp(run);
-        const [row] = response.kvs.map((kv) => KeyValue.decode(kv));
-        this.#waiting.push({ revision: row?.modRevision ?? 0, run });
-        this.#wake();
-      })
-      .catch((error: unknown) => member.fatal(error));
+    const read = async (): Promise<void> => {
+      const response = await member.store.range(request);
+      if (this.#isStopped) return;
+      // The store is being replaced, which takes further turns.
+      if (response instanceof MvccError) return scheduler.defer(() => this.whenCaughtUp(run));
+      const [row] = response.kvs.map((kv) => KeyValue.decode(kv));
+      this.#waiting.push({ revision: row?.modRevision ?? 0, run });
+      this.#wake();
+    };
+    read().catch((error: unknown) => {
+      this.fail(error);
+      if (!this.#isStopped) run();
+    });
   }
 
   #wake(): void {
@@ -119,7 +169,10 @@ export class TreeFollower {
     this.#replica = replica;
     this.#revision = revision;
     this.#isReady = true;
+    this.#hasFailed = false;
     this.#apply(this.#bufferedChanges.splice(0));
+    this.#retryMs = RETRY_MS.first;
+    this.#reportMissingDirectories();
   }
 
   /** Pages through all rows at `revision`. Returns false if it was compacted meanwhile. */
@@ -142,8 +195,12 @@ export class TreeFollower {
     const stream = this.#ports.hub.openStream({
       readsEvents: true,
       send: (response) => {
-        if (this.#stream === stream)
-          this.#onWatchResponse(WatchResponse.decode(joinUnspooled(response)));
+        try {
+          if (this.#stream === stream)
+            this.#onWatchResponse(WatchResponse.decode(joinUnspooled(response)));
+        } catch (error) {
+          this.fail(error);
+        }
         return true;
       },
     });
@@ -167,29 +224,56 @@ export class TreeFollower {
     else for (const row of rows) this.#bufferedChanges.push(row);
   }
 
-  #reload(): void {
+  #reload(delayMs = 0): void {
     const stream = this.#stream;
     this.#stream = undefined;
     this.#isReady = false;
     // Deferred, because a stream must not be closed from within its `send` callback.
-    this.#ports.scheduler.defer(() => {
-      stream?.close();
-      if (!this.#isStopped) this.start();
-    });
+    this.#ports.scheduler.defer(() => stream?.close());
+    this.#restart?.cancel();
+    this.#restart = this.#ports.scheduler.after(delayMs, () => this.start());
   }
 
   #apply(rows: readonly KeyValue[]): void {
     this.#replica.apply(rows.map((row) => this.#change(row)));
     this.#revision = rows.at(-1)?.modRevision ?? this.#revision;
+    this.#reportInvalidRow();
     this.#ports.onChange();
     this.#wake();
+  }
+
+  #reportInvalidRow(): void {
+    const { logger } = this.#ports;
+    const row = this.#invalidRow;
+    if (row === this.#reported) return;
+    this.#reported = row;
+    if (row === undefined) return logger.info('the v2 API is available again');
+    const { key, revision, reason } = row;
+    const range = `--from-revision ${revision} --to-revision ${revision - 1}`;
+    logger.error('the v2 API is unavailable, since one of its v3 keys is invalid', {
+      key: shownKey(key),
+      revision,
+      reason,
+      'invalid-keys': this.#replica.invalidRows.size,
+      hint: `with --endpoints of a member that runs without --enable-v2, run: etcdutl-ts undo ${ROW_PREFIX} ${range} --delete-new --apply`,
+    });
+  }
+
+  #reportMissingDirectories(): void {
+    const keys = this.#replica.missingDirectoryKeys();
+    if (keys[0] === undefined) return;
+    this.#ports.logger.warn('some v2 keys are not listed, since their directory has no v3 key', {
+      key: shownKey(keys[0]),
+      directories: keys.length,
+      hint: 'create the directory again through the v2 API',
+    });
   }
 
   #change(row: KeyValue): CommittedRow {
     const key = latin1(row.key);
     if (key === INDEX_KEY) this.#indexRevision = row.modRevision;
     this.#ports.turns.note(key, row.createRevision);
-    return { key, value: isTombstone(row) ? undefined : row.value };
+    return { key, value: isTombstone(row) ? undefined : row.value, revision: row.modRevision };
   }
 }
 

@@ -9,6 +9,8 @@ import { hexId } from '../../member/cluster/member.ts';
 import { ROW_PREFIX } from '../../v2/index.ts';
 
 const TICKET_PREFIX = `${ROW_PREFIX}turn/`;
+/** A v3 client can put other keys there, whose deletion might not fit into a transaction. */
+const MEMBER_ID = /^[\da-f]{1,16}$/;
 /**
  * If no ticket is created or deleted for this long, the members ahead in the queue are presumed
  * dead, and this member writes without waiting for them.
@@ -47,7 +49,7 @@ export class Turns {
 
   /** Tracks a committed row if it is a ticket. `createRevision` is 0 for a deletion. */
   note(key: string, createRevision: Revision): void {
-    if (!key.startsWith(TICKET_PREFIX)) return;
+    if (!key.startsWith(TICKET_PREFIX) || !MEMBER_ID.test(key.slice(TICKET_PREFIX.length))) return;
     if (createRevision === 0) this.#tickets.delete(key);
     else this.#tickets.set(key, createRevision);
     this.#lastChangeMs = this.#clock.monotonicMs();

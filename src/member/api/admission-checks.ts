@@ -21,7 +21,7 @@ import {
   requiresLeader,
 } from './redirect/eligibility.ts';
 import type { Redirector } from './redirect/redirector.ts';
-import { writesReservedKeys } from './reserved-keys.ts';
+import { deletesReservedRange, writesReservedKeys } from './reserved-keys.ts';
 import { failureOf } from './rpc-errors.ts';
 
 export interface AdmissionOptions {
@@ -181,12 +181,19 @@ const reservedKeys: Check = {
   enforce: rejectWith('API_RESERVED_KEYS'),
 };
 
-/** Without `--enable-v2` too, a v3 write could disable v2 auth, or return previous values. */
+/**
+ * Without `--enable-v2` too, a v3 write could disable v2 auth, or return previous values. A v3 root may
+ * write single keys, since nobody else could repair an invalid one.
+ */
 const protectedKeys: Check = {
   appliesTo: (method, { enableV2 }) => enableV2 !== true && writesKeys(method),
   passes: (status, call, request, method) =>
     !status.hasV2Auth || reservedKeys.passes(status, call, request, method),
-  enforce: rejectWith('API_RESERVED_KEYS'),
+  enforce: ({ call, request, method, resume }, { status, callers }) => {
+    if (status.isAuthEnabled && !deletesReservedRange(operationOf(method, request)))
+      callers.admitRoot(call, resume);
+    else call.fail(failureOf('API_RESERVED_KEYS'));
+  },
 };
 
 function writesKeys({ operation }: Method): boolean {

@@ -26,6 +26,18 @@ function isReservedWrite({ requestPut, requestDeleteRange, requestTxn }: Request
   return requestTxn !== undefined && writesReserved(requestTxn);
 }
 
+/** Whether it deletes a range of them, as opposed to naming each key that it writes. */
+export function deletesReservedRange(operation: KeyRequest | undefined): boolean {
+  if (operation?.kind === 'deleteRange')
+    return operation.request.rangeEnd.length > 0 && overlapsReserved(operation.request);
+  if (operation?.kind !== 'txn') return false;
+  return [...operation.request.success, ...operation.request.failure].some(
+    ({ requestDeleteRange: range, requestTxn: txn }) =>
+      deletesReservedRange(range && { kind: 'deleteRange', request: range }) ||
+      deletesReservedRange(txn && { kind: 'txn', request: txn }),
+  );
+}
+
 /** Whether the range overlaps the reserved prefix. */
 export function overlapsReserved({ key, rangeEnd }: KeyRange): boolean {
   if (rangeEnd.length === 0) return isRowKey(key);

@@ -4,6 +4,7 @@ import type { WriteOutcome } from '../../../src/features/v2/replicated-tree.ts';
 import { ReplicatedTree } from '../../../src/features/v2/replicated-tree.ts';
 import type { Member } from '../../../src/member/runtime/member.ts';
 import { Replica, TreeError } from '../../../src/v2/index.ts';
+import { RecordingLogger } from '../../support/fakes/recording-logger.ts';
 import type { SimCluster } from '../cluster/sim-cluster.ts';
 import type { SimMachine } from '../cluster/sim-machine.ts';
 import { servingMember } from '../run/run.ts';
@@ -26,7 +27,13 @@ export function createV2Node(
   { process: { member }, host }: SimMachine,
   path: string,
 ): Promise<WriteOutcome> {
-  const ports = { member, clock: member.clock, scheduler: host.time, empty: () => new Replica() };
+  const ports = {
+    member,
+    clock: member.clock,
+    logger: new RecordingLogger(),
+    scheduler: host.time,
+    empty: () => new Replica(),
+  };
   const tree = trees.get(member) ?? new ReplicatedTree(ports);
   if (!trees.has(member)) tree.start();
   trees.set(member, tree);

@@ -11,6 +11,7 @@ const EXPIRY_MS = 500;
 export class LocalTree implements SharedTree {
   replica = new Replica([KEYS_DIRECTORY]);
   readonly #store = new RowStore();
+  readonly problem = undefined;
   nowNs = 1_800_000_000_123_456_789n;
 
   readonly whenReady: SharedTree['whenReady'] = (run) => run();

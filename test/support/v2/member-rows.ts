@@ -16,6 +16,11 @@ export async function writeRows(sim: SimMember, changes: Partial<TreeChanges>): 
 }
 
 export function v2AuthRow(isEnabled: boolean): Row {
-  const value = StoredNode.encode(StoredNode.create({ value: fromLatin1(String(isEnabled)) }));
-  return { key: AUTH_ENABLED_KEY, value };
+  return { key: AUTH_ENABLED_KEY, value: nodeValue(String(isEnabled)) };
+}
+
+/** The value of a valid row for a file. */
+export function nodeValue(text: string, fields: Partial<StoredNode> = {}): Uint8Array {
+  const node = { value: fromLatin1(text), createdIndex: 4, modifiedIndex: 4, ...fields };
+  return StoredNode.encode(StoredNode.create(node));
 }

@@ -32,6 +32,7 @@ const PLAIN: Passwords = {
 export interface ServedV2 {
   readonly http: ServedHttp;
   readonly tree: LocalTree;
+  readonly bugs: readonly unknown[];
   readonly clusterId: string;
 }
 
@@ -43,12 +44,15 @@ export async function servedV2(): Promise<ServedV2> {
   const writer = { put: unasked, remove: unasked };
   const cluster = new Cluster({ cluster: CLUSTER, local: LOCAL }, writer);
   const member = { cluster, raft: RAFT };
+  const bugs: unknown[] = [];
+  const reportBug = (error: unknown): void => void bugs.push(error);
   const api = new V2Api({
-    keys: new KeysHandler({ tree, member, failureText: String, callers }),
-    auth: new AuthHandler({ auth, callers, clusterId: CLUSTER }),
+    reportBug,
+    keys: new KeysHandler({ tree, member, failureText: String, callers, reportBug }),
+    auth: new AuthHandler({ auth, callers, reportBug, clusterId: CLUSTER }),
     members: { serve: unasked, serveMachines: unasked },
     stats: { serve: unasked },
   });
   const http = await ServedHttp.open((request, response) => api.serve(request, response));
-  return { http, tree, clusterId: CLUSTER.toString(16) };
+  return { http, tree, bugs, clusterId: CLUSTER.toString(16) };
 }

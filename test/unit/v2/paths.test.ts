@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import {
   childOf,
+  hidingAncestor,
   isBelow,
   isHidden,
-  isHiddenIn,
   nameOf,
   parentOf,
   stepsTo,
@@ -45,16 +45,15 @@ describe('paths', () => {
     assert.deepEqual(['_a', 'a_', 'a'].map(isHidden), [true, false, false]);
   });
 
-  const HIDDEN: [string, string, boolean][] = [
-    ['/a/_b/c', '/a', true],
-    ['/a/_b', '/', true],
-    ['/_a', '/', true],
-    ['/_a/b', '/_a', false],
-    ['/a/b_c', '/a', false],
-  ];
-  for (const [path, directory, expected] of HIDDEN) {
-    it(`${path} is hidden relative to ${directory}: ${expected}`, () => {
-      assert.equal(isHiddenIn(path, directory), expected);
+  for (const [path, expected] of [
+    ['/a/_b/c', '/a'],
+    ['/_a/b/_c', '/_a/b'],
+    ['/_a', '/'],
+    ['/_a/b', '/'],
+    ['/a/b_c', undefined],
+  ] as const) {
+    it(`${path} is hidden from ${expected ?? 'no directory'}`, () => {
+      assert.equal(hidingAncestor(path), expected);
     });
   }
 });

@@ -10,7 +10,7 @@ describe('replica', () => {
     const { replica } = new StoredTree();
     replica.try([setting('/a/b', { expiresNs: 5n })], 0n);
     assert.deepEqual(
-      [replica.find('/a'), replica.index, replica.hasEnded(9n), replica.namesIn('/').size],
+      [replica.find('/a'), replica.index, replica.hasEnded(9n), replica.namesIn('/').length],
       [undefined, FIRST_INDEX, false, 0],
     );
   });
@@ -50,9 +50,9 @@ describe('replica', () => {
       tree.write(setting(`/${at}`, { expiresNs: 1n }));
     tree.nowNs = 1n;
     tree.expire();
-    assert.equal(tree.replica.namesIn('/').size, 1);
+    assert.equal(tree.replica.namesIn('/').length, 1);
     tree.expire();
-    assert.equal(tree.replica.namesIn('/').size, 0);
+    assert.equal(tree.replica.namesIn('/').length, 0);
   });
 
   it('counts successful and failed reads separately', () => {

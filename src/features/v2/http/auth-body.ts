@@ -2,6 +2,7 @@
 
 import { goJson } from '../../../member/cluster/member.ts';
 import type { Permissions, Role, User } from '../auth-records.ts';
+import type { BodyParts } from './long-body.ts';
 
 export interface UserRequest {
   readonly user: string;
@@ -56,9 +57,39 @@ export function parseJson(text: string): unknown {
   }
 }
 
-/** Serializes a user with its roles expanded. The caller omits deleted roles from `roles`. */
-export function userJson(user: User, roles: readonly Role[]): string {
-  return goJson({ user: user.user, roles: roles.length === 0 ? undefined : roles });
+export function* rolesJson(roles: readonly Role[]): BodyParts {
+  yield '{"roles":';
+  yield* listJson(roles, (role) => [goJson(role)]);
+  yield '}';
+}
+
+export function* usersJson(users: readonly User[], roles: ReadonlyMap<string, Role>): BodyParts {
+  yield '{"users":';
+  yield* listJson(users, (user) => userJson(user, roles));
+  yield '}';
+}
+
+/** Serializes a user with its roles expanded, except those that `roles` lacks. */
+export function* userJson(user: User, roles: ReadonlyMap<string, Role>): BodyParts {
+  const own = [...(user.roles ?? [])].sort().flatMap((name) => roles.get(name) ?? []);
+  yield goJson({ user: user.user }).slice(0, -1);
+  if (own.length > 0) {
+    yield ',"roles":';
+    yield* listJson(own, (role) => [goJson(role)]);
+  }
+  yield '}';
+}
+
+/** As in Go, an empty list is null. */
+function* listJson<T>(
+  items: readonly T[],
+  json: (item: T) => Iterable<string | undefined>,
+): BodyParts {
+  for (const [at, item] of items.entries()) {
+    yield at === 0 ? '[' : ',';
+    yield* json(item);
+  }
+  yield items.length === 0 ? 'null' : ']';
 }
 
 function permissionsOf(value: unknown): Permissions | undefined | 'bad' {

@@ -7,22 +7,35 @@ import { sendText } from '../../../server/http/responses.ts';
 import { AuthFault } from '../auth-fault.ts';
 import { ROOT_NAME, type Role, type User } from '../auth-records.ts';
 import type { TreeAuth } from '../tree-auth.ts';
-import { parseJson, parseRole, parseUser, type UserRequest, userJson } from './auth-body.ts';
+import {
+  parseJson,
+  parseRole,
+  parseUser,
+  rolesJson,
+  type UserRequest,
+  userJson,
+  usersJson,
+} from './auth-body.ts';
 import { changedRole, changedUser } from './auth-changes.ts';
 import { readBody } from './body.ts';
 import type { V2Callers } from './caller.ts';
-import { sendV2Json, sendV2Message } from './v2-responses.ts';
+import { containerFor, type ReportBug } from './contain.ts';
+import { type BodyParts, sendBody } from './long-body.ts';
+import { sendServerError, sendV2Json, sendV2Message } from './v2-responses.ts';
 
 export interface AuthPorts {
   readonly clusterId: ClusterId;
   readonly auth: TreeAuth;
   readonly callers: V2Callers;
+  readonly reportBug: ReportBug;
 }
 
 interface AuthResponse {
   readonly status: number;
   /** The body without its trailing newline; undefined for an empty body. */
   readonly json?: string;
+  /** Instead of `json`, for a body that repeats roles, and so can be far longer than any request. */
+  readonly parts?: BodyParts;
 }
 
 const OK: AuthResponse = { status: 200 };
@@ -45,15 +58,19 @@ export class AuthHandler {
       return sendText(response, 405, 'Method Not Allowed\n');
     }
     response.setHeader('X-Etcd-Cluster-Id', hexId(this.#ports.clusterId));
-    readBody(request, (body = '') => {
-      const authRequest = { request, kind, item, body: Buffer.from(body, 'latin1').toString() };
-      const result = rest.length > 0 ? rejectWith(400, 'Invalid path') : this.#execute(authRequest);
-      result
-        .then(({ status, json }) =>
-          sendV2Json(response, status, json === undefined ? '' : `${json}\n`),
-        )
-        .catch((error: unknown) => fail(response, error));
-    });
+    const contain = containerFor(response, this.#ports.reportBug);
+    readBody(
+      request,
+      contain((body: string | undefined = '') => {
+        const authRequest = { request, kind, item, body: Buffer.from(body, 'latin1').toString() };
+        const result =
+          rest.length > 0 ? rejectWith(400, 'Invalid path') : this.#execute(authRequest);
+        return result.then(
+          (found) => send(response, found),
+          (error: unknown) => fail(response, error),
+        );
+      }),
+    );
   }
 
   async #execute({ request, kind, item, body }: AuthRequest): Promise<AuthResponse> {
@@ -69,33 +86,24 @@ export class AuthHandler {
       await (method === 'PUT' ? auth.enable() : auth.disable());
       return OK;
     }
-    if (item === '') return { status: 200, json: this.#list(kind) };
-    if (method === 'GET') return { status: 200, json: this.#get(kind, item) };
+    if (item === '') return { status: 200, parts: this.#list(kind) };
+    if (method === 'GET') return this.#get(kind, item);
     if (method === 'DELETE') return this.#remove(kind, item);
     return kind === 'users' ? this.#putUser(item, body) : this.#putRole(item, body);
   }
 
-  #list(kind: string): string {
+  #list(kind: string): BodyParts {
     const { auth } = this.#ports;
-    if (kind === 'roles') return goJson({ roles: auth.roles });
-    const users = auth.users.map((user) => userJson(user, this.#rolesOf(user).known));
-    return `{"users":${users.length === 0 ? 'null' : `[${users.join(',')}]`}}`;
+    return kind === 'roles' ? rolesJson(auth.roles) : usersJson(auth.users, byName(auth.roles));
   }
 
-  #get(kind: string, name: string): string {
+  #get(kind: string, name: string): AuthResponse {
     const { auth } = this.#ports;
-    if (kind === 'roles') return goJson(requireFound(auth.role(name), `Role ${name}`));
+    const roleOf = (role: string): Role => requireFound(auth.role(role), `Role ${role}`);
+    if (kind === 'roles') return { status: 200, json: goJson(roleOf(name)) };
     const user = requireFound(auth.user(name), `User ${name}`);
-    const { known, missing } = this.#rolesOf(user);
-    if (missing !== undefined) requireFound(undefined, `Role ${missing}`);
-    return userJson(user, known);
-  }
-
-  #rolesOf({ roles }: User): { known: Role[]; missing: string | undefined } {
-    const { auth } = this.#ports;
-    const names = [...(roles ?? [])].sort();
-    const known = names.flatMap((name) => auth.role(name) ?? []);
-    return { known, missing: names.find((name) => auth.role(name) === undefined) };
+    const roles = [...new Set(user.roles)].sort().map(roleOf);
+    return { status: 200, parts: userJson(user, byName(roles)) };
   }
 
   async #remove(kind: string, name: string): Promise<AuthResponse> {
@@ -190,8 +198,27 @@ function rejectRootRole(name: string): void {
   throw new AuthFault(403, 'auth: Cannot modify role root: is root role.');
 }
 
+function byName(roles: readonly Role[]): Map<string, Role> {
+  return new Map(roles.map((one) => [one.role, one]));
+}
+
+function send(
+  response: ServerResponse,
+  { status, json, parts }: AuthResponse,
+): Promise<void> | void {
+  if (parts === undefined)
+    return sendV2Json(response, status, json === undefined ? '' : `${json}\n`);
+  response.setHeader('Content-Type', 'application/json');
+  return sendBody(response, asLine(parts));
+}
+
+function* asLine(parts: BodyParts): BodyParts {
+  yield* parts;
+  yield '\n';
+}
+
 function fail(response: ServerResponse, error: unknown): void {
   if (error instanceof AuthFault) sendV2Message(response, error.status, error.message);
-  else if (error instanceof CodedError) sendV2Message(response, 500, 'Internal Server Error');
+  else if (error instanceof CodedError) sendServerError(response, error);
   else throw error;
 }

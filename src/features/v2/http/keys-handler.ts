@@ -1,21 +1,26 @@
 /** `/v2/keys`: reads, writes and watches on the v2 store. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import { latin1 } from '../../../base/bytes.ts';
 import { CodedError } from '../../../base/coded-error.ts';
+import { utf8Bytes } from '../../../base/utf8.ts';
 import { hexId } from '../../../member/cluster/member.ts';
 import type { MemberView } from '../../../member/runtime/member-view.ts';
 import { sendText } from '../../../server/http/responses.ts';
 import { isRemoval, TreeError } from '../../../v2/index.ts';
 import type { SharedTree, WriteOutcome } from '../replicated-tree.ts';
+import { V2UnavailableError } from '../unavailable-error.ts';
 import { hasForm, readBody } from './body.ts';
 import type { Permit, V2Callers } from './caller.ts';
+import { type Contain, containerFor, type ReportBug } from './contain.ts';
 import { parseForm } from './form.ts';
 import { fromTreeError, keysError, sendKeysError } from './keys-error.ts';
 import { eventJson, KEYS_DIRECTORY, readJson } from './keys-json.ts';
 import { type KeysRequest, parseKeysRequest } from './keys-request.ts';
 import { serveV2Watch } from './keys-watch.ts';
+import { sendBody } from './long-body.ts';
 
 const METHODS = ['HEAD', 'GET', 'PUT', 'POST', 'DELETE'];
-/** Maximum directory depth of a key. Deeper trees would overflow the stack. */
+/** Maximum directory depth of a key. Each level is a row of one transaction. */
 const DEPTH_MAX = 1000;
 /** Limit on key length times depth, since each ancestor is stored under its full path. */
 const PATH_BYTES_MAX: number = 4 * 1024 * 1024;
@@ -26,6 +31,7 @@ export interface KeysPorts {
   /** Maps a cluster error to the text that clients receive. */
   readonly failureText: (error: CodedError<string>) => string;
   readonly callers: Pick<V2Callers, 'permitFor'>;
+  readonly reportBug: ReportBug;
 }
 
 /** A request, its response and its key, such as `/foo`, or `/` for the root. */
@@ -37,6 +43,12 @@ export interface KeysExchange {
   readonly sentKey: string;
   /** The query string including `?`, or empty. */
   readonly search: string;
+}
+
+interface Reply {
+  readonly response: ServerResponse;
+  readonly contain: Contain;
+  readonly fail: (error: unknown) => void;
 }
 
 export class KeysHandler {
@@ -54,17 +66,26 @@ export class KeysHandler {
       return;
     }
     response.setHeader('X-Etcd-Cluster-Id', hexId(this.#ports.member.cluster.id));
+    const contain = containerFor(response, this.#ports.reportBug);
+    const fail = contain((error: unknown) => this.#fail(response, error));
+    const reply = { response, contain, fail };
     // Until the replica has loaded, auth would appear to be disabled.
     const proceed = (body?: string): void =>
-      this.#ports.tree.whenReady(() => this.#parseAndAuthorize(exchange, body));
+      this.#ports.tree.whenReady(
+        contain(() => this.#parseAndAuthorize(exchange, body, reply)),
+        reply.fail,
+      );
     if (!hasForm(request)) return proceed();
-    readBody(request, (body) => {
-      if (body === undefined) sendKeysError(response, keysError(210, 'http: POST too large'));
-      else proceed(body);
-    });
+    readBody(
+      request,
+      contain((body) => {
+        if (body === undefined) sendKeysError(response, keysError(210, 'http: POST too large'));
+        else proceed(body);
+      }),
+    );
   }
 
-  #parseAndAuthorize(exchange: KeysExchange, body: string | undefined): void {
+  #parseAndAuthorize(exchange: KeysExchange, body: string | undefined, reply: Reply): void {
     const { request, response, key, sentKey, search } = exchange;
     const { tree, callers } = this.#ports;
     const { method = '' } = request;
@@ -85,45 +106,63 @@ export class KeysHandler {
     if ('cause' in parsed) return sendKeysError(response, parsed);
     const { isRecursive } = parsed;
     const access = { key: sentKey, isWrite: parsed.write !== undefined, isRecursive };
-    const execute = (permit: Permit): void => this.#execute(response, path, parsed, permit);
+    const execute = (permit: Permit): void => this.#execute(reply, path, parsed, permit);
     const permit = callers.permitFor(request, access);
     if (!(permit instanceof Promise)) execute(permit);
-    else permit.then(execute, (error: CodedError<string>) => this.#fail(response, error));
+    else permit.then(execute).catch(reply.fail);
   }
 
-  #execute(response: ServerResponse, path: string, parsed: KeysRequest, permit: Permit): void {
+  #execute(reply: Reply, path: string, parsed: KeysRequest, permit: Permit): void {
     const { tree } = this.#ports;
+    const { response, contain, fail } = reply;
     const { write, isQuorum } = parsed;
     if (!permit()) return deny(response);
+    if (write !== undefined)
+      return tree.write(
+        write,
+        contain((outcome) => this.#sendWriteResult(response, parsed, outcome)),
+      );
     // A read may wait, and must not show what was written after its permission ended.
-    const read = (): void =>
-      permit() ? this.#read(response, path, parsed, permit) : deny(response);
-    if (write !== undefined) {
-      tree.write(write, (outcome) => this.#sendWriteResult(response, parsed, outcome));
-    } else if (isQuorum) tree.whenCurrent(read, (error) => this.#fail(response, error));
-    else tree.whenReady(read);
+    const read = contain(() =>
+      permit() ? this.#read(reply, path, parsed, permit) : deny(response),
+    );
+    if (isQuorum) tree.whenCurrent(read, fail);
+    else tree.whenReady(read, fail);
   }
 
-  #read(response: ServerResponse, path: string, parsed: KeysRequest, permit: Permit): void {
-    const { tree } = this.#ports;
-    const { replica, nowNs } = tree;
+  #read(reply: Reply, path: string, parsed: KeysRequest, permit: Permit): Promise<void> | void {
+    const { response } = reply;
+    const { replica, nowNs } = this.#ports.tree;
     if (response.destroyed) return;
     try {
-      if (parsed.isWait && !parsed.isQuorum) return this.#wait(response, path, parsed, permit);
-      const json = readJson(replica.list(path, { ...parsed, nowNs }));
+      if (parsed.isWait && !parsed.isQuorum) return this.#wait(reply, path, parsed, permit);
+      const listing = replica.list(path, { ...parsed, nowNs });
       this.#setSuccessHeaders(response, replica.index);
-      response.end(json);
+      return sendBody(response, readJson(listing));
     } catch (error) {
       if (!(error instanceof TreeError)) throw error;
       sendKeysError(response, fromTreeError(error), replica.index);
     }
   }
 
-  #wait(response: ServerResponse, path: string, parsed: KeysRequest, isPermitted: Permit): void {
+  #wait(
+    { response, contain }: Reply,
+    path: string,
+    parsed: KeysRequest,
+    isPermitted: Permit,
+  ): void {
     const { replica } = this.#ports.tree;
     const { isRecursive, isStream, waitIndex: since } = parsed;
     const begin = (): void => this.#setSuccessHeaders(response, replica.index);
-    serveV2Watch(response, replica, { path, isRecursive, isStream, since, begin, isPermitted });
+    serveV2Watch(response, replica, {
+      path,
+      isRecursive,
+      isStream,
+      since,
+      begin,
+      contain,
+      isPermitted,
+    });
   }
 
   #sendWriteResult(
@@ -151,8 +190,11 @@ export class KeysHandler {
     response.setHeader('X-Raft-Term', String(raft.term));
   }
 
-  #fail(response: ServerResponse, error: CodedError<string>): void {
-    sendKeysError(response, keysError(300, this.#ports.failureText(error)));
+  #fail(response: ServerResponse, error: unknown): void {
+    if (!(error instanceof CodedError)) throw error;
+    const text =
+      error instanceof V2UnavailableError ? error.message : this.#ports.failureText(error);
+    sendKeysError(response, keysError(300, latin1(utf8Bytes(text))));
   }
 }
 

@@ -1,7 +1,8 @@
 /** v2 watch responses: a long poll for one event, or a stream of events. */
 import type { ServerResponse } from 'node:http';
 import type { Replica, Scope, TreeEvent, Watch } from '../../../v2/index.ts';
-import { indexOf } from '../../../v2/index.ts';
+import { indexOf, TreeError } from '../../../v2/index.ts';
+import type { Contain } from './contain.ts';
 import { eventJson } from './keys-json.ts';
 
 /** Buffer limit for a slow client. Above it, the response ends and the client must watch again. */
@@ -13,6 +14,9 @@ export interface WatchOptions extends Scope {
   readonly isStream: boolean;
   /** Once it is false, the response ends. A client then watches again, and is denied. */
   readonly isPermitted: () => boolean;
+  /** Sets the headers. */
+  readonly begin: () => void;
+  readonly contain: Contain;
 }
 
 /**
@@ -22,32 +26,48 @@ export interface WatchOptions extends Scope {
 export function serveV2Watch(
   response: ServerResponse,
   replica: Replica,
-  { since, isStream, begin, ...scope }: WatchOptions & { readonly begin: () => void },
+  { since, isStream, begin, contain, ...scope }: WatchOptions,
 ): void {
   replica.counters.watchRequests++;
   let next = since === 0 ? replica.index + 1 : since;
-  let past = eventFrom(replica, scope, next);
+  const first = eventFrom(replica, scope, next);
   begin();
   response.flushHeaders();
-  for (; past !== undefined; past = eventFrom(replica, scope, next)) {
-    response.write(eventJson(past));
-    if (!isStream) return void response.end();
-    next = indexOf(past) + 1;
-  }
-  const tell = (event: TreeEvent): void => {
-    response.write(eventJson(event));
-    if (isStream && response.writableLength <= UNREAD_BYTES_MAX) return;
+  /** While past events are being sent, new ones are read from the history too. */
+  let isBehind = true;
+  const end = (): void => {
     replica.unwatch(watch);
     response.end();
   };
-  const watch: Watch = {
-    ...scope,
-    since: Math.max(next, replica.index + 1),
-    tell,
-    end: () => response.end(),
+  const isFull = (): boolean => response.writableLength > UNREAD_BYTES_MAX;
+  const sendPast = (from: TreeEvent | undefined): void => {
+    for (let past = from; past !== undefined; past = eventFrom(replica, scope, next)) {
+      response.write(eventJson(past));
+      if (!isStream) return end();
+      next = indexOf(past) + 1;
+      if (isFull()) return void response.once('drain', () => setImmediate(contain(resume)));
+    }
+    isBehind = false;
   };
+  const resume = (): void => {
+    if (response.writableEnded || response.destroyed) return;
+    try {
+      sendPast(eventFrom(replica, scope, next));
+    } catch (error) {
+      if (!(error instanceof TreeError)) throw error;
+      // The history has moved on. The client watches again, and gets this error then.
+      end();
+    }
+  };
+  const tell = (event: TreeEvent): void => {
+    if (isBehind) return;
+    response.write(eventJson(event));
+    if (!isStream || isFull()) end();
+  };
+  const watch: Watch = { ...scope, since: Math.max(next, replica.index + 1), tell, end };
   replica.watch(watch);
   response.on('close', () => replica.unwatch(watch));
+  sendPast(first);
 }
 
 function eventFrom(replica: Replica, scope: Scope, since: number): TreeEvent | undefined {

@@ -1,6 +1,7 @@
 /** `/v2/members` and `/v2/machines`: lists and changes the cluster membership. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { fromLatin1 } from '../../../base/bytes.ts';
+import { CodedError } from '../../../base/coded-error.ts';
 import type { MemberId } from '../../../base/ids.ts';
 import { utf8Text } from '../../../base/utf8.ts';
 import { type ClusterMember, goJson, hexId } from '../../../member/cluster/member.ts';
@@ -12,7 +13,8 @@ import type { ReconfigurationDone } from '../../../member/runtime/peers/reconfig
 import { sendText } from '../../../server/http/responses.ts';
 import { readBody } from './body.ts';
 import type { V2Callers } from './caller.ts';
-import { sendEmpty, sendV2Json, sendV2Message } from './v2-responses.ts';
+import { type Contain, containerFor, type ReportBug } from './contain.ts';
+import { sendEmpty, sendServerError, sendV2Json, sendV2Message } from './v2-responses.ts';
 
 export const MEMBERS_PATH = '/v2/members';
 
@@ -28,8 +30,10 @@ type Member = Pick<MemberView, 'auth' | 'cluster' | 'raft' | 'reconfiguration'>;
 export class MembersHandler {
   readonly #member: Member;
   readonly #callers: Pick<V2Callers, 'isRoot'>;
+  readonly #reportBug: ReportBug;
 
-  constructor(member: Member, callers: Pick<V2Callers, 'isRoot'>) {
+  constructor(member: Member, callers: Pick<V2Callers, 'isRoot'>, reportBug: ReportBug) {
+    this.#reportBug = reportBug;
     this.#member = member;
     this.#callers = callers;
   }
@@ -38,13 +42,18 @@ export class MembersHandler {
     const { request, response, name } = exchange;
     response.setHeader('X-Etcd-Cluster-Id', hexId(this.#member.cluster.id));
     if (request.method === 'GET' || request.method === 'HEAD') return this.#get(response, name);
+    const contain = this.#container(response);
     this.#callers.isRoot(request).then(
-      (isRoot) => {
+      contain((isRoot) => {
         if (isRoot) this.#change(exchange);
         else sendV2Message(response, 401, 'Insufficient credentials');
-      },
-      (error: Error) => this.#fail(response, error),
+      }),
+      contain((error: Error) => this.#fail(response, error)),
     );
+  }
+
+  #container(response: ServerResponse): Contain {
+    return containerFor(response, this.#reportBug);
   }
 
   #change(exchange: MembersExchange): void {
@@ -89,10 +98,13 @@ export class MembersHandler {
   #add(response: ServerResponse, urls: readonly string[]): void {
     const { reconfiguration } = this.#member;
     const added = reconfiguration.newMember(urls, false);
-    reconfiguration.add(added, (outcome) => {
-      if (outcome.error === undefined) sendV2Json(response, 201, `${memberJson(added)}\n`);
-      else this.#fail(response, outcome.error);
-    });
+    reconfiguration.add(
+      added,
+      this.#container(response)((outcome) => {
+        if (outcome.error === undefined) sendV2Json(response, 201, `${memberJson(added)}\n`);
+        else this.#fail(response, outcome.error);
+      }),
+    );
   }
 
   #update(response: ServerResponse, id: MemberId, urls: readonly string[]): void {
@@ -109,14 +121,14 @@ export class MembersHandler {
     id: MemberId,
     isRemoval: boolean,
   ): ReconfigurationDone {
-    return ({ error }) => {
+    return this.#container(response)(({ error }) => {
       const code = error instanceof MembershipError ? error.code : undefined;
       if (error === undefined) sendEmpty(response, 204);
       else if (code === 'MEMBERSHIP_ID_NOT_FOUND') sendNoSuchMember(response, hexId(id));
       else if (code === 'MEMBERSHIP_ID_REMOVED' && isRemoval)
         sendV2Message(response, 410, `Member permanently removed: ${hexId(id)}`);
       else this.#fail(response, error);
-    };
+    });
   }
 
   #fail(response: ServerResponse, error: Error): void {
@@ -124,7 +136,8 @@ export class MembersHandler {
     if (code === 'MEMBERSHIP_ID_EXISTS') sendV2Message(response, 409, 'membership: ID exists');
     else if (code === 'MEMBERSHIP_PEER_URL_EXISTS')
       sendV2Message(response, 409, 'membership: peerURL exists');
-    else sendServerError(response);
+    else if (error instanceof CodedError) sendServerError(response, error);
+    else throw error;
   }
 
   /** Calls `next` with the member ID in the path, or sends an error if it is invalid. */
@@ -141,28 +154,27 @@ export class MembersHandler {
       const text = `Bad Content-Type ${type}, accept application/json`;
       return sendV2Message(response, 415, text);
     }
-    readBody(request, (body = '') => {
-      const urls = peerUrlsOf(body);
-      if (typeof urls === 'string') return sendV2Message(response, 400, urls);
-      try {
-        const texts = memberUrlTexts(urls);
-        const mistake = findUrlMistake(texts);
-        if (mistake === undefined) next(texts);
-        else sendV2Message(response, 400, mistake);
-      } catch (error) {
-        if (!(error instanceof ConfigError)) throw error;
-        sendV2Message(response, 400, error.message);
-      }
-    });
+    readBody(
+      request,
+      this.#container(response)((body: string | undefined = '') => {
+        const urls = peerUrlsOf(body);
+        if (typeof urls === 'string') return sendV2Message(response, 400, urls);
+        try {
+          const texts = memberUrlTexts(urls);
+          const mistake = findUrlMistake(texts);
+          if (mistake === undefined) next(texts);
+          else sendV2Message(response, 400, mistake);
+        } catch (error) {
+          if (!(error instanceof ConfigError)) throw error;
+          sendV2Message(response, 400, error.message);
+        }
+      }),
+    );
   }
 }
 
 function memberJson({ id, name, peerURLs, clientURLs }: ClusterMember): string {
   return goJson({ id: hexId(id), name, peerURLs, clientURLs });
-}
-
-function sendServerError(response: ServerResponse): void {
-  sendV2Message(response, 500, 'Internal Server Error');
 }
 
 function sendNoSuchMember(response: ServerResponse, id: string): void {

@@ -4,6 +4,7 @@ import { posix } from 'node:path';
 import { sendText } from '../../../server/http/responses.ts';
 import { redirect, requestTarget } from '../../../server/net/request-target.ts';
 import type { AuthHandler } from './auth-handler.ts';
+import { containerFor, type ReportBug } from './contain.ts';
 import type { KeysHandler } from './keys-handler.ts';
 import { MEMBERS_PATH, type MembersHandler } from './members-handler.ts';
 import type { StatsHandler } from './stats-handler.ts';
@@ -17,6 +18,7 @@ export interface V2Ports {
   readonly members: Pick<MembersHandler, 'serve' | 'serveMachines'>;
   readonly stats: Pick<StatsHandler, 'serve'>;
   readonly auth: Pick<AuthHandler, 'serve'>;
+  readonly reportBug: ReportBug;
 }
 
 export class V2Api {
@@ -28,6 +30,10 @@ export class V2Api {
 
   /** Handles a request for `/v2`, or a path below it. */
   serve(request: IncomingMessage, response: ServerResponse): void {
+    containerFor(response, this.#ports.reportBug)(() => this.#route(request, response))();
+  }
+
+  #route(request: IncomingMessage, response: ServerResponse): void {
     const target = requestTarget(request);
     if (target === undefined) return sendText(response, 400, '400 Bad Request');
     const { path, search } = target;

@@ -1,5 +1,8 @@
 /** Response helpers for the v2 endpoints other than `/v2/keys`. */
 import type { ServerResponse } from 'node:http';
+import { latin1 } from '../../../base/bytes.ts';
+import { utf8Bytes } from '../../../base/utf8.ts';
+import { V2UnavailableError } from '../unavailable-error.ts';
 import { jsonText } from './go-text.ts';
 
 /** Sends already serialized JSON. */
@@ -11,6 +14,16 @@ export function sendV2Json(response: ServerResponse, status: number, json: strin
 
 export function sendV2Message(response: ServerResponse, status: number, message: string): void {
   sendV2Json(response, status, `{"message":${jsonText(message)}}`);
+}
+
+/** Like etcd, it hides why the cluster has failed a request. */
+export function sendServerError(response: ServerResponse, error?: unknown): void {
+  const isExplained = error instanceof V2UnavailableError;
+  sendV2Message(
+    response,
+    500,
+    isExplained ? latin1(utf8Bytes(error.message)) : 'Internal Server Error',
+  );
 }
 
 /** Sends a response without a body. */

@@ -7,6 +7,7 @@ import type { Passwords } from '../../../member/authn/passwords.ts';
 import type { MemberView } from '../../../member/runtime/member-view.ts';
 import type { WatchHub } from '../../../mvcc/index.ts';
 import { Replica, type Row } from '../../../v2/index.ts';
+import { checkAuthNode } from '../auth-records.ts';
 import { AuthHandler } from '../http/auth-handler.ts';
 import { V2Callers } from '../http/caller.ts';
 import { KeysHandler } from '../http/keys-handler.ts';
@@ -43,22 +44,24 @@ export interface OpenedV2 {
 
 export function openV2(options: V2Options): OpenedV2 {
   const { member, clock, scheduler, logger, peers, passwords, pendingV2Rows } = options;
-  const empty = (): Replica => new Replica([KEYS_DIRECTORY]);
+  const empty = (): Replica => new Replica([KEYS_DIRECTORY], checkAuthNode);
+  const reportBug = (error: unknown): void => member.requestFailed(error);
   const settled = (): void => member.removeImportedV2Rows(pendingV2Rows);
   const pendingImport =
     pendingV2Rows.length === 0
       ? undefined
       : new TreeImport(pendingV2Rows, { member, scheduler, logger, settled });
-  const tree = new ReplicatedTree({ member, clock, scheduler, empty, pendingImport });
+  const tree = new ReplicatedTree({ member, clock, scheduler, logger, empty, pendingImport });
   tree.start();
   const failureText = (error: Error): string => rpcFailure(error).message;
   const auth = new TreeAuth({ tree, passwords });
   const callers = new V2Callers(auth, options);
   const stats = new StatsHandler({ member, peers, tree, clock, scheduler });
   const api = new V2Api({
-    keys: new KeysHandler({ tree, member, failureText, callers }),
-    members: new MembersHandler(member, callers),
-    auth: new AuthHandler({ auth, callers, clusterId: member.cluster.id }),
+    reportBug,
+    keys: new KeysHandler({ tree, member, failureText, callers, reportBug }),
+    members: new MembersHandler(member, callers, reportBug),
+    auth: new AuthHandler({ auth, callers, reportBug, clusterId: member.cluster.id }),
     stats,
   });
   const stop = (): void => {

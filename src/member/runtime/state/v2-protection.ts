@@ -3,13 +3,14 @@
  * does not apply. Members without `--enable-v2` hold them too, so the answer comes from the store.
  */
 import { type AuthStore, ROOT } from '../../../auth/index.ts';
-import { fromLatin1 } from '../../../base/bytes.ts';
+import { fromLatin1, keySuccessor } from '../../../base/bytes.ts';
 import type { Revision } from '../../../base/ids.ts';
 import type { Caller, KeySpan, Restriction, Store } from '../../../mvcc/index.ts';
 import { KeyValue } from '../../../pb/index.ts';
 import {
   AUTH_ENABLED_KEY,
-  isAuthEnabledRow,
+  AUTH_ROOT_KEY,
+  decodeAuthEnabled,
   isRowKey,
   ROW_END,
   ROW_PREFIX,
@@ -85,13 +86,22 @@ export class V2Protection {
     const known = (this.#known = { revision: this.#lastChange() });
     const use = ([row]: (Uint8Array | undefined)[]): void => {
       if (known === this.#known)
-        this.#set(row !== undefined && isAuthEnabledRow(KeyValue.decode(row).value));
+        this.#set(
+          row !== undefined &&
+            (decodeAuthEnabled(KeyValue.decode(row).value) ?? this.#hasRootUser()),
+        );
     };
     if (known.revision === 0) return use([]);
     const rows = store.valuesAt([{ key: KEY, revision: store.currentRevision }]);
     if (!(rows instanceof Promise)) return use(rows);
     this.#set(true);
     rows.then(use).catch((error: unknown) => this.#member.fatal(error));
+  }
+
+  /** If the row that tells is invalid, v2 auth is taken to be enabled unless it cannot have been. */
+  #hasRootUser(): boolean {
+    const start = fromLatin1(AUTH_ROOT_KEY);
+    return this.#member.store.browser.count([{ start, end: keySuccessor(start) }]) > 0;
   }
 
   #lastChange(): Revision {

@@ -1,26 +1,44 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { fromLatin1 } from '../../../../src/base/bytes.ts';
+import { messageOf } from '../../../../src/base/error-text.ts';
 import { ReplicatedTree, type WriteOutcome } from '../../../../src/features/v2/replicated-tree.ts';
 import type { Member } from '../../../../src/member/runtime/member.ts';
 import { DeleteRangeRequest, KVService, PutRequest } from '../../../../src/pb/index.ts';
 import { Replica, ROW_PREFIX, TreeError, type WriteRequest } from '../../../../src/v2/index.ts';
 import { SimMember } from '../../../sim/sim-member.ts';
+import { RecordingLogger } from '../../../support/fakes/recording-logger.ts';
+import { writeRows } from '../../../support/v2/member-rows.ts';
 import { setting } from '../../../support/v2/requests.ts';
 
 /** The tree of member `localId`, whose proposals and reads take `delayMs` to the leader. */
-function treeOf({ member, scheduler }: SimMember, localId: bigint, delayMs: number) {
+function treeOf(
+  { member, scheduler }: SimMember,
+  localId: bigint,
+  delayMs: number,
+  requestFailed: (error: unknown) => void = assert.ifError,
+) {
   const own = {
+    requestFailed,
     cluster: { localId },
     propose: (...args: Parameters<Member['propose']>) =>
       scheduler.after(delayMs, () => member.propose(...args)),
     linearizable: (...args: Parameters<Member['linearizable']>) =>
       scheduler.after(delayMs, () => member.linearizable(...args)),
   };
-  const { store, hub, auth, quota, raft } = member;
+  const { store, hub, auth, quota, raft, v2Protection } = member;
   const tree = new ReplicatedTree({
-    member: { store, hub, auth, quota, raft, fatal: assert.ifError, ...own } as unknown as Member,
+    member: {
+      store,
+      hub,
+      auth,
+      quota,
+      raft,
+      v2Protection,
+      ...own,
+    } as unknown as Member,
     clock: scheduler,
+    logger: new RecordingLogger(),
     scheduler,
     empty: () => new Replica(),
   });
@@ -96,8 +114,42 @@ describe('the replicated tree', () => {
     sim.unary(KVService.methods.DeleteRange.path, DeleteRangeRequest, all);
     await sim.pass(100);
     await write(near, setting('/b'));
-    assert.deepEqual([ends, near.replica.index, [...near.replica.namesIn('/')]], [1, 4, ['b']]);
+    assert.deepEqual([ends, near.replica.index, near.replica.namesIn('/')], [1, 4, ['b']]);
   });
+
+  it('V2-I7 an invalid row fails reads and writes, until it is deleted', async () => {
+    const { sim, near, write } = await setUp();
+    await write(near, setting('/a'));
+    const key = `${ROW_PREFIX}node/b`;
+    await writeRows(sim, { put: [{ key, value: fromLatin1('hello') }] });
+    for (const tree of [near, treeOf(sim, 2n, 1)]) {
+      const read = new Promise((resolve) => tree.whenCurrent(() => resolve('served'), resolve));
+      for (const outcome of [await sim.settled(read), await write(tree, setting('/c'))])
+        assert.match(String(outcome), /_etcd-ts\/v2\/node\/b, written at revision 3, is invalid/);
+    }
+    await writeRows(sim, { removed: [key] });
+    await write(near, setting('/d'));
+    assert.deepEqual(near.replica.namesIn('/'), ['a', 'd']);
+  });
+
+  for (const method of ['try', 'apply', 'hasEnded'] as const) {
+    it(`V2-I7 an exception in Replica.${method} is reported, and another replica is loaded`, async (t) => {
+      const { sim, write } = await setUp();
+      const bugs: unknown[] = [];
+      const tree = treeOf(sim, 2n, 1, (error) => bugs.push(error));
+      await write(tree, setting('/a'));
+      const [broken, bug] = [tree.replica, new TypeError('a bug')];
+      t.mock.method(broken, method, () => assert.fail(bug));
+      await write(tree, setting('/b'));
+      await sim.until(() => bugs.length > 0);
+      assert.match(messageOf(await write(tree, setting('/c'))), /reloads its keys/);
+      await sim.until(() => tree.problem === undefined);
+      await write(tree, setting('/d'));
+      assert.notEqual(tree.replica, broken);
+      const names = method === 'try' ? ['a', 'd'] : ['a', 'b', 'd'];
+      assert.deepEqual([tree.replica.namesIn('/'), bugs], [names, [bug]]);
+    });
+  }
 
   it('V2-I5 after a snapshot, requests wait until the replica includes it', async () => {
     const { sim, near, write } = await setUp();
@@ -108,10 +160,11 @@ describe('the replicated tree', () => {
       scheduler,
       member: { store, hub, cluster, raft },
     } = joining;
-    const member = { store, hub, cluster, raft, fatal: assert.ifError };
+    const member = { store, hub, cluster, raft, requestFailed: assert.ifError };
     const tree = new ReplicatedTree({
       member: member as unknown as Member,
       clock: scheduler,
+      logger: new RecordingLogger(),
       scheduler,
       empty: () => new Replica(),
     });
@@ -120,7 +173,7 @@ describe('the replicated tree', () => {
     member.store = sim.member.store;
     hub.restored(member.store);
     const seen = new Promise((resolve) =>
-      tree.whenReady(() => resolve(tree.replica.find('/a')?.value)),
+      tree.whenReady(() => resolve(tree.replica.find('/a')?.value), assert.ifError),
     );
     while (hub.needsCatchUp) await joining.settled(Promise.resolve(hub.catchUp()));
     assert.equal(await joining.settled(seen), '1');

@@ -5,7 +5,12 @@ import { TreeImport } from '../../../../../src/features/v2/tree-import.ts';
 import { MemberEvents } from '../../../../../src/member/runtime/member-events.ts';
 import { V2Protection } from '../../../../../src/member/runtime/state/v2-protection.ts';
 import * as pb from '../../../../../src/pb/index.ts';
-import { AUTH_ENABLED_KEY, INDEX_KEY, ROW_PREFIX } from '../../../../../src/v2/index.ts';
+import {
+  AUTH_ENABLED_KEY,
+  AUTH_ROOT_KEY,
+  INDEX_KEY,
+  ROW_PREFIX,
+} from '../../../../../src/v2/index.ts';
 import { SimMember } from '../../../../sim/sim-member.ts';
 import { usersMember } from '../../../../support/core/auth/sim-users.ts';
 import { RecordingLogger } from '../../../../support/fakes/recording-logger.ts';
@@ -122,6 +127,38 @@ describe('API-I24: v2 auth protects its keys from v3 clients', () => {
       assert.equal((await watches[at]?.())?.includes('hunter2'), name === 'root');
     }
     assert.equal(sim.member.v2Protection.forbidsSnapshots, false);
+  });
+
+  it('an invalid row counts as enabled, unless v2 has no root user', async () => {
+    const sim = await started();
+    const invalid = { key: AUTH_ENABLED_KEY, value: fromLatin1('false') };
+    await writeRows(sim, { put: [invalid] });
+    assert.equal(await seesSecret(sim), true);
+    await writeRows(sim, { put: [{ ...SECRET, key: AUTH_ROOT_KEY }, invalid] });
+    assert.equal(await seesSecret(sim), false);
+  });
+
+  it('a v3 root may write single keys, but not delete a range of them', async () => {
+    const users = await usersMember();
+    const perm = { permType: pb.PermissionType.READWRITE, ...EVERYTHING };
+    await users
+      .as('root')
+      .send('Auth/RoleGrantPermission', pb.AuthRoleGrantPermissionRequest, { name: 'r', perm });
+    await setAuth(users.sim, true);
+    const all = pb.RequestOp.create({
+      requestDeleteRange: pb.DeleteRangeRequest.create(EVERYTHING),
+    });
+    const root = users.as('root').sim;
+    const calls = [
+      put(root, SECRET.key, ''),
+      put(users.as('u').sim, SECRET.key, ''),
+      root.unary('/etcdserverpb.KV/Txn', pb.TxnRequest, pb.TxnRequest.create({ success: [all] })),
+    ];
+    await users.sim.until(() => calls.every(({ isOver }) => isOver));
+    assert.deepEqual(
+      calls.map(({ failure }) => /denied|reserved/.exec(failure?.message ?? '')?.[0] ?? failure),
+      [undefined, 'denied', 'reserved'],
+    );
   });
 
   it('the row is not in memory -> they are hidden until it is read', async () => {
