@@ -3,7 +3,7 @@
 import {
   type CommandHost,
   type Ending,
-  exitProcess,
+  exitAfterOutput,
   processHost,
 } from '../src/cli/command-host.ts';
 import type { StartServer } from '../src/daemon/command/member-or-proxy.ts';
@@ -29,7 +29,7 @@ const host: CommandHost = {
   limitProxyMemory: (plan) => memory.forGrpcProxy(plan),
 };
 const [command, ...argv] = host.argv;
-void (command === DRY_RUN.name ? runDry() : runEtcd(host, startMember)).then(exitProcess);
+void (command === DRY_RUN.name ? runDry() : runEtcd(host, startMember)).then(exitAfterOutput);
 
 async function runDry(): Promise<Ending> {
   const { dryRun } = await import('../src/daemon/dry-run/dry-run.ts');

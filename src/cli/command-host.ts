@@ -12,6 +12,13 @@ import {
   type ServiceState,
   startSystemdNotifier,
 } from '../server/platform/systemd-notify.ts';
+import {
+  catchOutputErrors,
+  hasBrokenPipe,
+  outputFailure,
+  whenOutputTaken,
+  writeTo,
+} from './process-output.ts';
 
 export type StopSignal = 'SIGINT' | 'SIGTERM';
 
@@ -26,6 +33,8 @@ export interface CommandHost {
   readonly readFileAsync?: (path: string) => Promise<Uint8Array>;
   readonly defaultHost: () => string | undefined;
   readonly print: (text: string) => void;
+  /** Whether what `print` prints is lost, as when the reader of a pipe has exited. */
+  readonly isOutputClosed?: () => boolean;
   readonly printError: (text: string) => void;
   /** Whether what `printError` prints goes to a terminal. */
   readonly hasTerminal: boolean;
@@ -54,16 +63,16 @@ export function processHost(): CommandHost {
   exitOnSignalsAsInit();
   // Child processes must not notify systemd on this process's behalf.
   delete process.env['NOTIFY_SOCKET'];
-  // A write to a closed terminal fails with EIO, which must not crash the member.
-  if (process.stderr.isTTY) process.stderr.on('error', () => undefined);
+  catchOutputErrors();
   return {
     argv: process.argv.slice(2),
     environment: process.env,
     readFile: (path) => readFileSync(path),
     readFileAsync: (path) => readFile(path),
     defaultHost: findDefaultHost,
-    print: (text) => process.stdout.write(text),
-    printError: (text) => process.stderr.write(withoutUrlPasswords(text)),
+    print: (text) => writeTo(process.stdout, text),
+    isOutputClosed: () => outputFailure() !== undefined,
+    printError: (text) => writeTo(process.stderr, withoutUrlPasswords(text)),
     hasTerminal: process.stderr.isTTY === true,
     stopSignal,
     onHangup: (listener) => process.on('SIGHUP', listener),
@@ -79,7 +88,7 @@ export function processHost(): CommandHost {
 
 const STOP_SIGNALS = ['SIGINT', 'SIGTERM'] as const;
 /** The exit codes that shells report for a process killed by these signals. */
-const SIGNAL_CODES = { SIGINT: 130, SIGTERM: 143 } as const;
+const SIGNAL_CODES = { SIGINT: 130, SIGTERM: 143, SIGPIPE: 141 } as const;
 
 const exitForSignal = (signal: NodeJS.Signals): void =>
   process.exit(SIGNAL_CODES[signal === 'SIGINT' ? 'SIGINT' : 'SIGTERM']);
@@ -119,9 +128,28 @@ export function exitProcess(ending: Ending): void {
   }
 }
 
-/** Like {@link exitProcess}, once a slow reader, such as a pager, has taken the queued output. */
+/**
+ * Like {@link exitProcess}, once the queued output is written. If a pipe was closed, the process dies of
+ * SIGPIPE instead, as etcd's programs do: shells report that quietly.
+ */
 export function exitAfterOutput(ending: Ending): void {
-  const exit = (): void => exitProcess(ending);
-  if (!('code' in ending) || process.stdout.writableLength === 0) exit();
-  else process.stdout.once('error', exit).write('', exit);
+  if (!('code' in ending)) return exitProcess(ending);
+  whenOutputTaken(() => {
+    if (hasBrokenPipe()) return dieOfBrokenPipe();
+    const failure = outputFailure();
+    if (failure === undefined) return exitProcess(ending);
+    writeTo(process.stderr, `Error: failed to write the output: ${failure.message}\n`);
+    exitProcess({ code: ending.code || 1 });
+  });
+}
+
+function dieOfBrokenPipe(): void {
+  flushLogs();
+  if (process.platform !== 'win32') {
+    // Node ignores SIGPIPE. Removing its last listener restores the default action.
+    process.on('SIGPIPE', flushLogs).removeAllListeners('SIGPIPE');
+    process.kill(process.pid, 'SIGPIPE');
+  }
+  // PID 1 cannot be killed that way.
+  process.exit(SIGNAL_CODES.SIGPIPE);
 }

@@ -16,9 +16,12 @@ import { ProgressLine } from './commands/progress.ts';
 import type { OfflinePorts } from './offline/ports.ts';
 
 type UtilityHost = Pick<CommandHost, 'print' | 'printError' | 'hasTerminal'> &
-  Partial<Pick<CommandHost, 'environment'>>;
+  Partial<Pick<CommandHost, 'environment' | 'isOutputClosed'>>;
 
 const SUCCESS: Ending = { code: 0 };
+
+/** Thrown by `print`, so that a command whose output is lost stops and cleans up. */
+class OutputClosed extends Error {}
 
 /** Runs the command and resolves to how the process must exit. */
 export async function runEtcdutl(
@@ -97,12 +100,15 @@ async function run(
       print: (text) => {
         progress?.end();
         host.print(text);
+        if (host.isOutputClosed?.() === true && command.mustFinish?.(flags.values) !== true)
+          throw new OutputClosed();
       },
       describe: (topic) => describe(host, topic),
       printer: () => printerOf(flags.values.text('write-out')),
     });
     return typeof code === 'number' ? { code } : SUCCESS;
   } catch (error) {
+    if (error instanceof OutputClosed) return { code: ExitCode.error };
     if (!(error instanceof CodedError)) throw error;
     printError(`Error: ${errorText(error)}\n${hintLine(error)}`);
     const code = error instanceof CommandError ? error.exitCode : ExitCode.error;

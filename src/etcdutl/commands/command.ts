@@ -25,6 +25,8 @@ export interface Command extends CommandOutline {
   readonly run?: ((call: CommandCall) => Promise<void>) | ((call: CommandCall) => Promise<number>);
   /** The exit code of every failure, for a command that gives 1 another meaning. */
   readonly failureCode?: number;
+  /** Whether it prints while it changes data, and so continues if nobody reads its output. */
+  readonly mustFinish?: (flags: CommandFlagValues) => boolean;
 }
 
 /** One invocation of a command: its arguments, flags and dependencies. */

@@ -110,6 +110,7 @@ export const restoreCommand: Command = {
     ...CLIENT_FLAGS,
   ],
   commands: [],
+  mustFinish: (flags) => flags.isSet('apply'),
   validateArgs: exactly(0),
   argumentHint: ([file = '']) =>
     'restore reads a continuous backup from --backup-url. For a snapshot file, run: ' +

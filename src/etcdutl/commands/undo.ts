@@ -35,6 +35,7 @@ export const undoCommand: Command = {
   ],
   commands: [],
   validateArgs: exactly(1),
+  mustFinish: (flags) => flags.isSet('apply'),
   run: (call) => withSession(call, (session) => runUndo(call, session)),
 };
 
