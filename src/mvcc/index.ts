@@ -24,6 +24,7 @@ export { type EncodedRangeResponse, encodeGetResponse } from './range/range-resp
 export { RowPages } from './range/row-pages.ts';
 export type { ResponseRoom } from './response-room.ts';
 export { decodeRow } from './restore.ts';
+export { bumpMax, REVISION_MAX, revisionTooHigh } from './revision-limits.ts';
 export { type SharedRowsMemory, SharedRowsReader, SharedRowsWriter } from './shared-rows.ts';
 export { Store } from './store.ts';
 export type { StoreCounters } from './store-counters.ts';

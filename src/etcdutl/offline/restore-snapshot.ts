@@ -10,12 +10,13 @@ import { type ClusterMember, hexId, memberJson } from '../../member/cluster/memb
 import type { InitialCluster } from '../../member/config/initial-cluster.ts';
 import { urlTexts } from '../../member/config/member-url.ts';
 import { isStubFile } from '../../member/data-dir/sidecar-stub.ts';
+import { findRevisionTooHigh } from '../../member/state-transfer/snapshot-file.ts';
 import {
   type BucketEdit,
   type DatabaseEdits,
   writeDatabase,
 } from '../../member/state-transfer/write-database.ts';
-import { MetaKey, readRevisionKey, revisionKey } from '../../mvcc/index.ts';
+import { bumpMax, MetaKey, readRevisionKey, revisionKey } from '../../mvcc/index.ts';
 import { ConfState, type SnapshotMetadata } from '../../pb/index.ts';
 import { bootstrapLog } from '../../raft/index.ts';
 import { appliedIndexRows, membershipEdits } from './database-edits.ts';
@@ -87,6 +88,8 @@ function planOf(options: RestoreOptions, file: BboltFile, logger: Logger): DataD
     throw offlineError(
       `${options.path} is a stub without data; run etcdutl-ts snapshot save on its data directory`,
     );
+  const tooHigh = findRevisionTooHigh(file);
+  if (tooHigh !== undefined) throw offlineError(tooHigh);
   const members = initialMembersOf(options);
   const { entries, hardState } = bootstrapLog(
     members.map((member) => ({ id: member.id, context: utf8Bytes(memberJson(member)) })),
@@ -140,9 +143,9 @@ function editsOf({ file, members, place, bumpsRevision }: Restored, logger: Logg
   const last = file.bucket(utf8Bytes('key'))?.last();
   const latest: Revision = last === undefined ? 0 : readRevisionKey(last.key).main;
   const bumped = latest + bumpsRevision;
-  if (!Number.isSafeInteger(bumped)) {
+  if (bumpsRevision > bumpMax(latest)) {
     throw offlineError(
-      `cannot bump revision ${latest} by ${bumpsRevision}: the result is too large`,
+      `--bump-revision is too large: revision ${latest} may be raised by at most ${bumpMax(latest)}, which leaves room for later writes; 1000000000 is usually enough`,
     );
   }
   logger.info('bumping latest revision', {

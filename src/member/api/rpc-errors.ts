@@ -95,6 +95,10 @@ const TABLE: Record<MappedCode, Row> = {
   ],
   SERVER_CORRUPT: ['DataLoss', 'etcdserver: corrupt cluster'],
   SERVER_NO_SPACE: ['ResourceExhausted', 'etcdserver: mvcc: database space exceeded'],
+  SERVER_REVISION_MAX: [
+    'FailedPrecondition',
+    'etcdserver: the revision has reached 2^53, the limit of etcd-ts; copy the keys to a new cluster with etcdctl make-mirror',
+  ],
   SERVER_INTERNAL: ['Internal', 'etcdserver: internal error'],
   SERVER_REMOVED: ['Unavailable', 'etcdserver: server stopped'],
   SERVER_START_REFUSED: ['Internal', 'etcdserver: the member could not start'],

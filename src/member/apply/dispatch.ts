@@ -3,7 +3,7 @@ import type { LogIndex } from '../../base/ids.ts';
 import type { Steps } from '../../base/steps.ts';
 import { LeaseError } from '../../lease/index.ts';
 import type { KeySpan } from '../../mvcc/index.ts';
-import { MvccError } from '../../mvcc/index.ts';
+import { MvccError, REVISION_MAX } from '../../mvcc/index.ts';
 import {
   AlarmAction,
   type AlarmRequest,
@@ -47,8 +47,7 @@ export function applyRequest(
   state: ReplicatedState,
   { index, nowMs, isAwaited, hidden, hashPassword }: EntryContext,
 ): Outcome | Steps<Outcome> {
-  const { identity } = logged;
-  const rejection = alarmRejection(logged, state) ?? keyDenial(logged, identity, state);
+  const rejection = rejectionOf(logged, state);
   if (rejection !== undefined) return { error: rejection };
   const { store } = state;
   switch (logged.kind) {
@@ -78,6 +77,20 @@ export function applyRequest(
       return applyAuth(logged, state, { index, hashPassword });
   }
 }
+
+function rejectionOf(logged: LoggedRequest, state: ReplicatedState): Outcome['error'] {
+  const rejection = alarmRejection(logged, state) ?? keyDenial(logged, logged.identity, state);
+  if (rejection !== undefined || state.store.currentRevision < REVISION_MAX) return rejection;
+  if (!RAISES_REVISION.has(logged.kind)) return undefined;
+  return new ServerError('SERVER_REVISION_MAX', 'the revision is at its maximum');
+}
+
+const RAISES_REVISION: ReadonlySet<RequestKind> = new Set<RequestKind>([
+  'put',
+  'deleteRange',
+  'txn',
+  'leaseRevoke',
+]);
 
 /** Requests that are rejected while a CORRUPT alarm is active. */
 const REJECTED_WHEN_CORRUPT: ReadonlySet<RequestKind> = new Set<RequestKind>([

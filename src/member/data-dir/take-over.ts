@@ -22,6 +22,7 @@ import { CLUSTER_VERSION_KEY, type Membership, rowText } from '../cluster/stored
 import { type ImportProgress, importSnapshot } from '../state-transfer/import-snapshot.ts';
 import type { StageState } from '../state-transfer/ports.ts';
 import {
+  findRevisionTooHigh,
   type OpenedSnapshot,
   openSnapshot,
   withFilePath,
@@ -185,6 +186,8 @@ function replayWalTo(
   { files, logger }: Pick<TakeOverPorts, 'files' | 'logger'>,
 ): Replayed & { readonly local: MemberId; readonly latest: Membership } {
   checkStorageVersion(state.facts.storageVersion);
+  const tooHigh = findRevisionTooHigh(state.file);
+  if (tooHigh !== undefined) throw startupError(tooHigh);
   const { index: begins, term } = snapshot?.metadata ?? { index: 0, term: 0 };
   const log = readWal({ files, directory: walDirectory, start: { index: begins, term } });
   checkWalCoversBackend(index, { begins, last: begins + log.entries.length });

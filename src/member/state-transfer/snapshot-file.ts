@@ -1,5 +1,6 @@
 import { utf8Bytes } from '../../base/utf8.ts';
 import { BboltError, BboltFile, type PageSource } from '../../bbolt/index.ts';
+import { MetaKey, revisionTooHigh } from '../../mvcc/index.ts';
 import { SnapshotError } from './snapshot-error.ts';
 import { FACT_KEYS, readAnyFacts, type SnapshotFacts } from './snapshot-facts.ts';
 
@@ -33,6 +34,14 @@ export function openSnapshot(files: SnapshotFiles, path: string): OpenedSnapshot
 export function factsIn(file: BboltFile): SnapshotFacts {
   const meta = file.bucket(utf8Bytes('meta'));
   return readAnyFacts(FACT_KEYS.map((key) => meta?.get(key)));
+}
+
+/** Why etcd-ts must not run on this database, if its revision is the reason. Throws BboltError. */
+export function findRevisionTooHigh(file: BboltFile): string | undefined {
+  // A compaction can remove the last rows.
+  const compacted = file.bucket(utf8Bytes('meta'))?.get(MetaKey.scheduledCompactRev);
+  const last = file.bucket(utf8Bytes('key'))?.last()?.key;
+  return (last && revisionTooHigh(last)) ?? (compacted && revisionTooHigh(compacted));
 }
 
 /** Prefixes a BboltError or SnapshotError with `path`. Returns other errors unchanged. */

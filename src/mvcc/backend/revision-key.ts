@@ -2,11 +2,13 @@
  * Keys of bucket `key`: 8-byte big-endian main revision, `_`, 8-byte big-endian sub revision; a
  * tombstone has a trailing `t`. Byte order is revision order.
  */
-import { assert } from '../../base/assert.ts';
+
+import { assert, defined } from '../../base/assert.ts';
 import { readU64Be, writeU64Be } from '../../base/bytes.ts';
 import type { Revision } from '../../base/ids.ts';
 import { BackendError } from '../../base/ports/backend.ts';
 import { SUBS_MAX } from '../index/revision-tag.ts';
+import { revisionTooHigh } from '../revision-limits.ts';
 
 /** Length of a put's revision key. A tombstone's is one byte longer. */
 export const REVISION_KEY_BYTES = 17;
@@ -40,7 +42,7 @@ export function writeRevisionKey(target: Uint8Array, main: Revision, sub: number
   if (target.length > REVISION_KEY_BYTES) target[REVISION_KEY_BYTES] = TOMBSTONE_MARK;
 }
 
-/** Decodes a revision key from disk. Throws BACKEND_CORRUPT if it is malformed. */
+/** Decodes a revision key from disk. Throws BACKEND_CORRUPT if it is malformed, or not exact as a number. */
 export function readRevisionKey(key: Uint8Array): RevisionKey {
   const tombstone = key.length === REVISION_KEY_BYTES + 1;
   const main = key.length < REVISION_KEY_BYTES ? -1 : readU64Be(key, 0);
@@ -48,7 +50,6 @@ export function readRevisionKey(key: Uint8Array): RevisionKey {
   const isWellFormed =
     (tombstone ? key[REVISION_KEY_BYTES] === TOMBSTONE_MARK : key.length === REVISION_KEY_BYTES) &&
     key[8] === SEPARATOR &&
-    Number.isSafeInteger(main) &&
     sub < SUBS_MAX;
   if (!isWellFormed) {
     throw new BackendError(
@@ -56,5 +57,7 @@ export function readRevisionKey(key: Uint8Array): RevisionKey {
       `invalid revision key of ${key.length} bytes in the backend`,
     );
   }
+  if (main > Number.MAX_SAFE_INTEGER)
+    throw new BackendError('BACKEND_CORRUPT', defined(revisionTooHigh(key), 'it must be too high'));
   return { main, sub, tombstone };
 }

@@ -15,7 +15,7 @@ import { EtcdDbFiles } from '../../../member/data-dir/etcd-db-files.ts';
 import { unfitDatabase } from '../../../member/data-dir/start-advice.ts';
 import { checkWalCoversBackend } from '../../../member/data-dir/wal-checks.ts';
 import { ReceivedSnapshots } from '../../../member/state-transfer/received-snapshots.ts';
-import { loadMeta } from '../../../mvcc/index.ts';
+import { loadMeta, revisionKey, revisionTooHigh } from '../../../mvcc/index.ts';
 import { keptStates } from '../../../server/disk-backend/state-dir.ts';
 import { ScratchError } from '../../../server/platform/files/scratch-directory.ts';
 import { OfflineError } from '../errors.ts';
@@ -115,6 +115,11 @@ async function checkState(
     const version = rows.clusterVersion;
     await findings.of('cluster/clusterVersion', () => checkServerVersion(version, alone));
     await findings.of('meta/storageVersion', () => checkStorageVersion(rows.storageVersion));
+  } else {
+    const tooHigh = revisionTooHigh(
+      revisionKey(Math.max(history?.revision ?? 0, compactRevision ?? 0), 0),
+    );
+    if (tooHigh !== undefined) findings.add('key', tooHigh);
   }
   checkMembers(rows, findings);
   return { layout, history, rows };

@@ -7,7 +7,13 @@ import { InvariantError } from '../../../base/assert.ts';
 import type { Revision } from '../../../base/ids.ts';
 import { utf8Text } from '../../../base/utf8.ts';
 import type { DatabaseSource } from '../../../member/state-transfer/backend-source.ts';
-import { KeyIndex, NO_SLOT, type RevisionKey, readRevisionKey } from '../../../mvcc/index.ts';
+import {
+  KeyIndex,
+  NO_SLOT,
+  type RevisionKey,
+  readRevisionKey,
+  revisionTooHigh,
+} from '../../../mvcc/index.ts';
 import { KeyValue } from '../../../pb/index.ts';
 import type { Findings } from './findings.ts';
 
@@ -72,7 +78,11 @@ class HistoryCheck {
     try {
       at = readRevisionKey(key);
     } catch {
-      this.#findings.add(`key/${hex(key)}`, `invalid revision key of ${key.length} bytes`);
+      const tooHigh = key.length === 17 || key.length === 18 ? revisionTooHigh(key) : undefined;
+      this.#findings.add(
+        `key/${hex(key)}`,
+        tooHigh ?? `invalid revision key of ${key.length} bytes`,
+      );
       return;
     }
     this.#advanceTo(at.main);

@@ -153,10 +153,11 @@ describe('restore snapshot', () => {
     await assertRejected(changed, /^expected sha256 /);
   });
 
-  it('rejects a revision bump beyond MAX_SAFE_INTEGER', async () => {
-    const bumpsRevision = Number.MAX_SAFE_INTEGER;
-    const text = 'cannot bump revision 758 by 9007199254740991: the result is too large';
-    await assertRejected(concatBytes([DB, DIGEST]), text, { bumpsRevision });
+  it('rejects a bump above 2^52', async () => {
+    const text =
+      /^--bump-revision is too large: revision 758 may be raised by at most 4503599627370496,/;
+    for (const bumpsRevision of [2 ** 52 + 1, 2 ** 53 - 800, Number.MAX_SAFE_INTEGER])
+      await assertRejected(concatBytes([DB, DIGEST]), text, { bumpsRevision });
   });
 
   it('rejects a file shorter than a digest, even with --skip-hash-check', async () => {

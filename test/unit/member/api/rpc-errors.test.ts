@@ -64,6 +64,10 @@ const ETCD: Record<MappedCode, [string, string]> = {
   ],
   SERVER_CORRUPT: ['DataLoss', 'etcdserver: corrupt cluster'],
   SERVER_NO_SPACE: ['ResourceExhausted', 'etcdserver: mvcc: database space exceeded'],
+  SERVER_REVISION_MAX: [
+    'FailedPrecondition',
+    'etcdserver: the revision has reached 2^53, the limit of etcd-ts; copy the keys to a new cluster with etcdctl make-mirror',
+  ],
   SERVER_INTERNAL: ['Internal', 'etcdserver: internal error'],
   SERVER_REMOVED: ['Unavailable', 'etcdserver: server stopped'],
   SERVER_NOT_ENOUGH_STARTED: [

@@ -12,6 +12,7 @@ import {
 import type { ReplicatedState } from '../../../../src/member/apply/replicated-state.ts';
 import type { AnyRequest } from '../../../../src/member/apply/requests.ts';
 import { Alarms } from '../../../../src/member/cluster/alarms.ts';
+import { REVISION_MAX } from '../../../../src/mvcc/index.ts';
 import {
   AlarmRequest,
   AlarmType,
@@ -134,5 +135,19 @@ describe('lease checkpoints in the log', () => {
       assert.deepEqual([error, lessor.isCheckpointed(7n)], [undefined, true]);
       assert.equal(Lease.decode(row).remainingTTL, isPersisted ? 700 : 0);
     });
+  }
+});
+
+it('at the highest revision, a request that could raise it is rejected', () => {
+  const state = {
+    alarms: { isActive: () => false },
+    auth: { isEnabled: false },
+    store: { currentRevision: REVISION_MAX },
+  } as unknown as ReplicatedState;
+  const context = { index: 1, nowMs: 0, isAwaited: true, hashPassword: () => assert.fail() };
+  for (const [name, request] of TABLE) {
+    if (!['put', 'deleteRange', 'txn', 'leaseRevoke'].includes(request.kind)) continue;
+    const outcome = applyRequest({ ...request, id: 0n, identity: NOBODY }, state, context);
+    assert.equal('error' in outcome && outcome.error?.code, 'SERVER_REVISION_MAX', name);
   }
 });
