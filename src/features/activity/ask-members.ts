@@ -3,14 +3,7 @@
  * take such a request from it. It is sent only a ticket, and fetches the request for that ticket from
  * the peer URL that the member list has for the sender.
  */
-import {
-  concatBytes,
-  EMPTY_BYTES,
-  equalBytes,
-  fromLatin1,
-  latin1,
-  u64BeBytes,
-} from '../../base/bytes.ts';
+import { concatBytes, equalBytes, fromLatin1, latin1, u64BeBytes } from '../../base/bytes.ts';
 import { messageOf } from '../../base/error-text.ts';
 import { RpcError } from '../../grpc/index.ts';
 import { type ClusterMember, nameOf } from '../../member/cluster/member.ts';
@@ -36,7 +29,7 @@ export interface MemberRequest {
 }
 
 /** On the wire, as are the names of the requests. */
-const REDEEM = 'redeem';
+export const REDEEM = 'redeem';
 const ID_BYTES = 8;
 
 export class AskMembers<Name extends string> {
@@ -60,22 +53,26 @@ export class AskMembers<Name extends string> {
     };
   }
 
-  async askAll(
+  /** `decode` throws for an invalid response, whose member then counts as not asked. */
+  async askAll<T>(
     name: Name,
     request: Uint8Array,
-  ): Promise<{ responses: Uint8Array[]; notAsked: UnaskedMember[] }> {
+    decode: (body: Uint8Array, from: ClusterMember) => T,
+  ): Promise<{ responses: T[]; notAsked: UnaskedMember[] }> {
     const { members, localId } = this.#ports.member.cluster;
     const notAsked: UnaskedMember[] = [];
-    const responses = members.map((member) => {
-      if (member.id === localId) return this.#requests[name].serve(request);
-      return this.#askPeer(member, name, request).catch((error: unknown) => {
+    const responses = members.map(async (member): Promise<T[]> => {
+      if (member.id === localId) return [decode(await this.#requests[name].serve(request), member)];
+      try {
+        return [decode(await this.#askPeer(member, name, request), member)];
+      } catch (error) {
         const isUnknown = error instanceof RpcError && error.code === 'Unimplemented';
         const reason = isUnknown ? 'it runs etcd, or etcd-ts before 0.12' : messageOf(error);
         notAsked.push({ name: nameOf(member), reason });
-        return EMPTY_BYTES;
-      });
+        return [];
+      }
     });
-    return { responses: await Promise.all(responses), notAsked };
+    return { responses: (await Promise.all(responses)).flat(), notAsked };
   }
 
   async #askPeer(peer: ClusterMember, name: Name, request: Uint8Array): Promise<Uint8Array> {

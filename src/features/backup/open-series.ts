@@ -2,6 +2,7 @@
  * Opens the series for a new leader: collects the heads that the members remember, lets
  * `chooseSeries` decide, and prepares the manifest if a new series is needed.
  */
+import { parseLike } from '../../base/parse-like.ts';
 import type { Random } from '../../base/ports/random.ts';
 import { hexId } from '../../member/cluster/member.ts';
 import type { TaskPorts } from '../../member/runtime/task-ports.ts';
@@ -32,9 +33,14 @@ export interface OpenedSeries {
 /** Body of the peer request `archived` that asks for the whole head, not just its index. */
 export const HEAD_REQUEST = 'head';
 
-/** A member that knows no series, or whose version has no heads, responds with a bare index. */
+const HEAD_MODEL = { series: '', index: 0, revision: 0, hash: '', uptimeMs: 0 } as SeriesHead;
+
+/**
+ * A member that knows no series, or whose version has no heads, responds with a bare index. An invalid
+ * response gives 0, like that of a member which knows nothing yet.
+ */
 export function parseHead(response: string): SeriesHead | number {
-  return JSON.parse(response) as SeriesHead | number;
+  return /^\d+$/.test(response) ? Number(response) : (parseLike(HEAD_MODEL, response) ?? 0);
 }
 
 /**

@@ -17,6 +17,7 @@ import {
   ListClientsResponse,
   type MethodDescriptor,
 } from '../../../pb/index.ts';
+import { decodeResponse } from '../../../server/peer/rpc/extension-rpc-client.ts';
 import type { Feature, FeatureHost } from '../../feature.ts';
 import { AskMembers } from '../ask-members.ts';
 import { arranged, checkListing, requestForMembers } from '../client-rows.ts';
@@ -28,6 +29,9 @@ const SEARCH_MS = 10_000;
 const CHANGES_MAX = 1000;
 /** For 20,000 rows with the longest texts. */
 const RESPONSE_BYTES_MAX = 48 * 1024 * 1024;
+
+/** The peer requests of this feature. The names are on the wire. */
+export type ActivityRpc = 'clients' | 'close-client' | 'authors';
 
 export interface ActivityDependencies
   extends Pick<LocalClientsPorts, 'calls' | 'renewers' | 'connections'> {
@@ -63,7 +67,7 @@ export function openActivity(host: FeatureHost, dependencies: ActivityDependenci
 }
 
 class Activity {
-  readonly members: AskMembers<'clients' | 'close-client' | 'authors'>;
+  readonly members: AskMembers<ActivityRpc>;
   readonly #ports: FeatureHost & ActivityDependencies & LocalClientsPorts;
   /** One search at a time bounds the memory and the open files. */
   readonly #searches = new SerialQueue();
@@ -99,11 +103,11 @@ class Activity {
 
   async list(request: ListClientsRequest): Promise<ListClientsResponse> {
     checkListing(request);
-    const { responses, notAsked } = await this.members.askAll(
+    const { responses: lists, notAsked } = await this.members.askAll(
       'clients',
       ListClientsRequest.encode(requestForMembers(request)),
+      (body, from) => decodeResponse(from, ListClientsResponse, body),
     );
-    const lists = responses.map((body) => ListClientsResponse.decode(body));
     const { rows, more } = arranged(
       lists.flatMap((list) => list.rows),
       request,
@@ -115,8 +119,9 @@ class Activity {
     const { responses, notAsked } = await this.members.askAll(
       'close-client',
       CloseClientRequest.encode(request),
+      ({ length }) => length > 0,
     );
-    if (responses.some(({ length }) => length > 0)) return {};
+    if (responses.includes(true)) return {};
     const others =
       notAsked.length === 0 ? '' : `; not asked: ${notAsked.map(({ name }) => name).join(', ')}`;
     throw new RpcError('NotFound', `no member has an open connection with that ID${others}`);
@@ -128,11 +133,11 @@ class Activity {
         'InvalidArgument',
         `at most ${CHANGES_MAX} revisions can be looked up at once`,
       );
-    const { responses, notAsked } = await this.members.askAll(
+    const { responses: found, notAsked } = await this.members.askAll(
       'authors',
       FindAuthorsRequest.encode(request),
+      (body, from) => decodeResponse(from, FindAuthorsResponse, body),
     );
-    const found = responses.map((body) => FindAuthorsResponse.decode(body));
     return {
       changes: found.flatMap(({ changes }) => changes),
       notAsked: [...notAsked, ...found.flatMap((one) => one.notAsked)],

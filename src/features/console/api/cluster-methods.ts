@@ -18,14 +18,19 @@ import {
   MemberFacts,
   type MemberRow,
   type MembersResponse,
+  Nothing,
   SeriesRequest,
   SeriesResponse,
   SlowRequestsResponse,
 } from '../../../pb/generated/console.ts';
+import type { MessageCodec } from '../../../pb/index.ts';
 import { AlarmType } from '../../../pb/index.ts';
 import { NO_MEMBER } from '../../../raft/index.ts';
 import { ClientError } from '../../../server/client/errors.ts';
-import type { ExtensionRpcClient } from '../../../server/peer/rpc/extension-rpc-client.ts';
+import {
+  decodeResponse,
+  type ExtensionRpcClient,
+} from '../../../server/peer/rpc/extension-rpc-client.ts';
 import type { ConsoleMethods } from './console-method.ts';
 import type { MemberStatusHandler, StatusRpc } from './member-status-handler.ts';
 
@@ -70,31 +75,32 @@ export class ClusterMethods {
     const { raft } = this.#ports.member;
     return [
       forUsers(Members, () => this.#members()),
-      forUsers(Series, async (request) =>
-        SeriesResponse.decode(
-          await this.#callMember(request.member, 'series', SeriesRequest.encode(request)),
-        ),
+      forUsers(Series, (request) =>
+        this.#callMember(request.member, 'series', SeriesResponse, SeriesRequest.encode(request)),
       ),
       forRoot(SlowRequests, () => this.#slowRequests()),
       forRoot(DefragmentMember, ({ id }) => this.#defragment(id).then(() => ({}))),
       forRoot(MakeLeader, async (choice) => {
         if (raft.leader === NO_MEMBER) throw new ServerError('SERVER_NO_LEADER', 'no leader');
-        await this.#callMember(raft.leader, 'hand-over', MemberChoice.encode(choice));
+        await this.#callMember(raft.leader, 'hand-over', Nothing, MemberChoice.encode(choice));
         return {};
       }),
     ];
   }
 
-  async #callMember(id: MemberId, rpc: StatusRpc, body = EMPTY_BYTES): Promise<Uint8Array> {
+  async #callMember<T>(
+    id: MemberId,
+    rpc: StatusRpc,
+    response: MessageCodec<T>,
+    body = EMPTY_BYTES,
+  ): Promise<T> {
     const { member, statusHandler, extensionRpc } = this.#ports;
-    if (id === member.cluster.localId) return statusHandler.requests[rpc](body);
+    if (id === member.cluster.localId)
+      return response.decode(await statusHandler.requests[rpc](body));
     member.cluster.checkExists(id);
-    return extensionRpc.ask(
-      defined(member.cluster.member(id), 'the member must exist'),
-      rpc,
-      body,
-      { timeoutMs: TIMEOUTS_MS[rpc] },
-    );
+    const peer = defined(member.cluster.member(id), 'the member must exist');
+    const bytes = await extensionRpc.ask(peer, rpc, body, { timeoutMs: TIMEOUTS_MS[rpc] });
+    return decodeResponse(peer, response, bytes);
   }
 
   /** A host that fails or freezes does not close the connection. */
@@ -107,7 +113,7 @@ export class ClusterMethods {
       throw new RpcError('Unavailable', `${name} has stopped responding`);
     };
     try {
-      await Promise.race([this.#callMember(id, 'defragment'), failIfAway()]);
+      await Promise.race([this.#callMember(id, 'defragment', Nothing), failIfAway()]);
     } finally {
       ended.abort();
       this.#cache.delete(id);
@@ -155,16 +161,12 @@ export class ClusterMethods {
   async #progressOf(id: MemberId): Promise<MemberProgress> {
     const { raft } = this.#ports.member;
     const committed = raft.committedIndex;
-    const { facts, isConnected, error } = await this.#callMember(id, 'facts')
-      .then((body) => ({
-        facts: MemberFacts.decode(body),
-        isConnected: true,
-        error: '',
-      }))
+    const { facts, isConnected, error } = await this.#callMember(id, 'facts', MemberFacts)
+      .then((facts) => ({ facts, isConnected: true, error: '' }))
       .catch((failure: unknown) => ({ facts: undefined, ...this.#afterFailure(id, failure) }));
     // A new leader has a match index of 0 for a member that it has not reached yet.
     const reached = facts === undefined ? (raft.matchOf(id) ?? 0) : reachedIndex(facts);
-    const behind = reached === 0 ? -1 : Math.max(0, committed - reached);
+    const behind = reached <= 0 ? -1 : Math.max(0, committed - reached);
     return { facts, isConnected, behind, error };
   }
 
@@ -184,13 +186,13 @@ export class ClusterMethods {
     const notAsked: string[] = [];
     const responses = await Promise.all(
       this.#ports.member.cluster.members.map(({ id, name }) =>
-        this.#callMember(id, 'slow').catch(() => {
+        this.#callMember(id, 'slow', SlowRequestsResponse).catch(() => {
           notAsked.push(name || hexId(id));
-          return EMPTY_BYTES;
+          return SlowRequestsResponse.create();
         }),
       ),
     );
-    const requests = responses.flatMap((body) => SlowRequestsResponse.decode(body).requests);
+    const requests = responses.flatMap((response) => response.requests);
     return {
       requests: requests.sort((a, b) => b.timeMs - a.timeMs).slice(0, SLOW_CALLS_MAX),
       notAsked: notAsked.sort(),

@@ -46,17 +46,24 @@ export interface PeerReport {
  */
 const nullToInfinity = (_: string, value: unknown): unknown => value ?? Infinity;
 
+const NUMBERS = ['waitMs', 'diskWaitMs', 'syncMs', 'syncedIndex', 'compactRevision'] as const;
+
 function parseReport(text: string): PeerReport {
   const report = {
     ...JSON.parse(text, text.includes('null') ? nullToInfinity : undefined),
   } as PeerReport;
+  const hasTypes =
+    NUMBERS.every((name) => typeof (report[name] ?? 0) === 'number') &&
+    typeof (report.summary ?? '') === 'string';
+  if (!hasTypes)
+    throw new RpcError('Unavailable', 'the health report has a field of the wrong type');
   if (report.leadership === undefined) return report;
   const { priority, reaches, delays } = report.leadership;
   const isValid = Number.isInteger(priority) && Array.isArray(reaches) && Array.isArray(delays);
   return isValid ? report : { ...report, leadership: undefined };
 }
 
-/** Rejects if `peer` cannot be reached. A peer that responds with 404 gets an empty report. */
+/** Rejects if `peer` cannot be reached, or its report is invalid. A peer that responds with 404 gets an empty report. */
 export async function requestReport(callPeer: CallPeer, peer: ClusterMember): Promise<PeerReport> {
   try {
     return parseReport(await callPeer(peer, 'health', ''));

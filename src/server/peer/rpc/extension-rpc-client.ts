@@ -6,14 +6,33 @@
 import { messageOf } from '../../../base/error-text.ts';
 import type { ClusterId, MemberId } from '../../../base/ids.ts';
 import { RpcError } from '../../../grpc/index.ts';
-import { type ClusterMember, hexId } from '../../../member/cluster/member.ts';
+import { type ClusterMember, hexId, nameOf } from '../../../member/cluster/member.ts';
 import type { CallPeer } from '../../../member/runtime/peers/call-peer.ts';
+import { type MessageCodec, WireError } from '../../../pb/index.ts';
 import { type DialTls, PeerAgents } from '../../client/peer-agents.ts';
 import { requestPeer } from '../../client/peer-request.ts';
 
 export const EXTENSION_PREFIX = '/etcd-ts/';
 
 const TEXT_TIMEOUT_MS = 2000;
+
+/** Decodes the response of `member`. If that fails, the member is Unavailable, as without a response. */
+export function decodeResponse<T>(
+  member: ClusterMember,
+  codec: MessageCodec<T>,
+  body: Uint8Array,
+): T {
+  try {
+    return codec.decode(body);
+  } catch (error) {
+    if (!(error instanceof WireError)) throw error;
+    throw new RpcError(
+      'Unavailable',
+      `${nameOf(member)}: invalid response: ${error.message}`,
+      error,
+    );
+  }
+}
 
 export class ExtensionRpcClient {
   readonly #headers: Readonly<Record<string, string>>;
@@ -48,7 +67,7 @@ export class ExtensionRpcClient {
     body: Uint8Array,
     { timeoutMs, ...limits }: { readonly timeoutMs: number; readonly responseBytesMax?: number },
   ): Promise<Uint8Array> {
-    const who = member.name || hexId(member.id);
+    const who = nameOf(member);
     const request = {
       ...limits,
       path: EXTENSION_PREFIX + name,

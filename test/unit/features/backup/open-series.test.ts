@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { it } from 'node:test';
-import { openSeries } from '../../../../src/features/backup/open-series.ts';
+import { describe, it } from 'node:test';
+import { openSeries, parseHead } from '../../../../src/features/backup/open-series.ts';
 import { memoryStore } from '../../../sim/memory-store.ts';
 import { production } from '../../../support/backup-fixtures.ts';
 import { RecordingLogger } from '../../../support/fakes/recording-logger.ts';
@@ -27,4 +27,18 @@ it('BACKUP-I2: a remembered head continues the uptime, unless it has missed writ
   };
   assert.equal(await uptimeAfter(head.revision), 1e6);
   assert.ok((await uptimeAfter(head.revision - 1)) <= head.uptimeMs);
+});
+
+describe('parseHead', () => {
+  const head = { series: 's', index: 7, revision: 3, hash: 'h', uptimeMs: 1.5 };
+
+  it('reads a head or a bare index', () => {
+    assert.deepEqual(parseHead(JSON.stringify(head)), head);
+    assert.equal(parseHead('7'), 7);
+  });
+
+  it('takes an invalid response for that of a member which knows nothing', () => {
+    for (const text of ['null', '[]', '"7"', '<html>', JSON.stringify({ ...head, uptimeMs: {} })])
+      assert.equal(parseHead(text), 0, text);
+  });
 });
