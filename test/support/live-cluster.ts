@@ -140,14 +140,14 @@ export class LiveCluster {
   }
 
   /** The hash of every member, when all have applied the same; fails when they differ. */
-  async equalHash(members = this.members): Promise<string> {
+  async equalHash(members = this.members, metadata = PATIENT): Promise<string> {
     const path = '/etcdserverpb.Maintenance/HashKV';
     let seen: string[] = [];
     await until(
       () => `equal hashes, not ${seen.join(', ')}`,
       async () => {
         const answers = await Promise.all(
-          members.map((member) => call(this.client(member), path, {}, PATIENT)),
+          members.map((member) => call(this.client(member), path, {}, metadata)),
         );
         seen = answers.map(({ hash, header }) => `${String(hash)} at ${revisionOf(header)}`);
         return new Set(seen).size === 1;

@@ -8,6 +8,8 @@ import { ETCD_TS, freePort, realTool, temporaryFolder } from '../processes.ts';
 
 export interface ProxyProcessOptions {
   readonly kind: 'etcd-ts' | 'etcd';
+  /** `grpc-proxy` unless given. */
+  readonly subcommand?: 'grpc-proxy' | 'gateway';
   readonly endpoints: readonly string[];
   readonly flags?: readonly string[];
 }
@@ -18,19 +20,22 @@ const SERVING_MS_MAX = 60_000;
 export class ProxyProcess {
   readonly endpoint: string;
   log = '';
+  /** As in `MemberProcess`. */
+  expectsContainedErrors = false;
   readonly #child: ChildProcess;
   readonly #exited: Promise<void>;
-  readonly #folder = temporaryFolder();
+  readonly #folder: string;
 
-  private constructor(command: readonly string[], endpoint: string) {
+  private constructor(command: readonly string[], endpoint: string, folder: string) {
     this.endpoint = endpoint;
+    this.#folder = folder;
     const [program = '', ...args] = command;
-    this.#child = spawn(program, [...args, `--data-dir=${this.#folder}`], {
+    this.#child = spawn(program, args, {
       stdio: ['ignore', 'pipe', 'pipe'],
     });
     const check = containedErrorCheck();
     const collect = (chunk: Buffer): void => {
-      check(chunk.toString());
+      if (!this.expectsContainedErrors) check(chunk.toString());
       this.log = (this.log + chunk.toString()).slice(-1_000_000);
     };
     this.#child.stdout?.on('data', collect);
@@ -41,16 +46,25 @@ export class ProxyProcess {
   }
 
   /** Starts a proxy and waits until it and the cluster behind it answer. */
-  static async start({ kind, endpoints, flags = [] }: ProxyProcessOptions): Promise<ProxyProcess> {
+  static async start(options: ProxyProcessOptions): Promise<ProxyProcess> {
+    const { kind, subcommand = 'grpc-proxy', endpoints, flags = [] } = options;
     const endpoint = `127.0.0.1:${await freePort()}`;
     const program = kind === 'etcd' ? [realTool('etcd') ?? 'etcd'] : [process.execPath, ETCD_TS];
-    const own = [`--listen-addr=${endpoint}`, `--advertise-client-url=${endpoint}`];
+    const folder = temporaryFolder();
+    const own = [`--listen-addr=${endpoint}`, ...flags];
+    if (subcommand === 'grpc-proxy')
+      own.unshift(`--advertise-client-url=${endpoint}`, `--data-dir=${folder}`);
     const proxy = new ProxyProcess(
-      [...program, 'grpc-proxy', 'start', `--endpoints=${endpoints.join()}`, ...own, ...flags],
+      [...program, subcommand, 'start', `--endpoints=${endpoints.join()}`, ...own],
       endpoint,
+      folder,
     );
     await proxy.#untilServing();
     return proxy;
+  }
+
+  get isRunning(): boolean {
+    return this.#child.exitCode === null && this.#child.signalCode === null;
   }
 
   get pid(): number {

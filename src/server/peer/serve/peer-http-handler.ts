@@ -36,6 +36,15 @@ const HANDLERS: ReadonlyMap<string, PeerCallHandler> = new Map<string, PeerCallH
   ],
 ]);
 
+const PREFIX_HANDLERS: ReadonlyMap<string, PeerCallHandler> = new Map([
+  [STREAM_PREFIX, serveStream],
+  [PROMOTE_PREFIX, servePromote],
+  [EXTENSION_PREFIX, serveExtensionRpc],
+]);
+
+/** Every route of the peer port. One that ends with a slash is a prefix. */
+export const PEER_PATHS: readonly string[] = [...HANDLERS.keys(), ...PREFIX_HANDLERS.keys()];
+
 /** Returns the listener for the `request` event of the peer port's HTTP server. From now on, requests on streams are served too. */
 export function peerHttpHandler(ports: PeerHandlerPorts): RequestListener {
   ports.transport.respond = (rpc, text) => respondOnStream(ports, rpc, text);
@@ -72,9 +81,7 @@ function isAbortedByPeer(request: IncomingMessage, error: unknown): boolean {
 function handlerOf(path: string): PeerCallHandler {
   const handler = HANDLERS.get(path);
   if (handler !== undefined) return handler;
-  if (path.startsWith(STREAM_PREFIX)) return serveStream;
-  if (path.startsWith(PROMOTE_PREFIX)) return servePromote;
-  if (path.startsWith(EXTENSION_PREFIX)) return serveExtensionRpc;
+  for (const [prefix, serve] of PREFIX_HANDLERS) if (path.startsWith(prefix)) return serve;
   return ({ response }) => sendText(response, 404, '404 page not found\n');
 }
 
