@@ -12,3 +12,7 @@ export function parseLike<T extends object>(model: T, text: string): T | undefin
     return undefined;
   }
 }
+
+export function isStringArray(value: unknown): value is string[] {
+  return Array.isArray(value) && value.every((text) => typeof text === 'string');
+}

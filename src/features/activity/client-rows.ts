@@ -83,7 +83,9 @@ export function merged(
   }
   return [...groups.values()].map((group) => {
     const sum = group.reduce(sumOf);
-    for (const name of RATES) sum[name] = Math.ceil(sum[name]);
+    // A peer's rates may be at the limits of a counter already.
+    for (const name of RATES)
+      sum[name] = Math.min(Math.max(0, Math.ceil(sum[name])), Number.MAX_SAFE_INTEGER);
     return { ...sum, method: topMethod(group) };
   });
 }

@@ -8,7 +8,7 @@
  */
 
 import type { Term } from '../../base/ids.ts';
-import { parseLike } from '../../base/parse-like.ts';
+import { isStringArray, parseLike } from '../../base/parse-like.ts';
 import { RpcError } from '../../grpc/index.ts';
 import { type ClusterMember, hexId } from '../../member/cluster/member.ts';
 import type { StateReport } from '../../member/runtime/divergence/hash-comparison.ts';
@@ -72,6 +72,7 @@ export async function requestReport(
     const text = await callPeer(peer, 'report', own === undefined ? '' : JSON.stringify(own));
     const report = parseLike(MODEL, text);
     if (report === undefined || !isLogExtent(report.log)) return 'silent';
+    if (!Object.values(report.mountPoints).every(isStringArray)) return 'silent';
     return peer.id === 0n || report.id === hexId(peer.id) ? report : 'stranger';
   } catch (error) {
     return error instanceof RpcError && error.code === 'Unimplemented' ? 'unsupported' : 'silent';
@@ -80,5 +81,6 @@ export async function requestReport(
 
 /** Parses the body of a `report` request; undefined if it is empty or malformed. */
 export function parseIntroduction(text: string): Introduction | undefined {
-  return parseLike<Introduction>({ id: '', mountPoints: [] }, text);
+  const introduction = parseLike<Introduction>({ id: '', mountPoints: [] }, text);
+  return isStringArray(introduction?.mountPoints) ? introduction : undefined;
 }

@@ -49,11 +49,11 @@ export function openActivity(host: FeatureHost, dependencies: ActivityDependenci
     serve: (request: Request) => Promise<Response>,
   ): ServiceEntry =>
     unary(path, request, (call, decoded) => {
-      serve(decoded).then(
-        (result) => call.reply(response.encode(result)),
-        (error: unknown) =>
+      serve(decoded)
+        .then((result) => call.reply(response.encode(result)))
+        .catch((error: unknown) =>
           call.fail(error instanceof RpcError ? error : unexpectedFailure(error, host.member)),
-      );
+        );
     });
   return {
     peerRequests: activity.members.peerRequests,

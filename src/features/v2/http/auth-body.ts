@@ -1,5 +1,6 @@
 /** Parses and serializes the JSON of v2 users and roles. */
 
+import { isStringArray } from '../../../base/parse-like.ts';
 import { goJson } from '../../../member/cluster/member.ts';
 import type { Permissions, Role, User } from '../auth-records.ts';
 import type { BodyParts } from './long-body.ts';
@@ -104,8 +105,4 @@ function permissionsOf(value: unknown): Permissions | undefined | 'bad' {
 
 function isObject(value: unknown): value is Record<string, unknown> {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
-}
-
-function isStringArray(value: unknown): value is string[] {
-  return Array.isArray(value) && value.every((text) => typeof text === 'string');
 }

@@ -1,12 +1,13 @@
 /** The peer request `summary`. Its body is an applied index, and its response is JSON. */
 
 import type { LogIndex, MemberId } from '../../../base/ids.ts';
+
 import { RpcError } from '../../../grpc/index.ts';
 import { type ClusterMember, hexId } from '../../cluster/member.ts';
 import type { CallPeer } from '../peers/call-peer.ts';
 import { type Standing, standingOf } from './judge.ts';
 import type { Summary } from './summary-history.ts';
-import { isLogExtent, type LogExtent, type TiedStates } from './tied-states.ts';
+import { areTies, isLogExtent, type LogExtent, type TiedStates } from './tied-states.ts';
 
 export interface SummaryResponse {
   /** The responder's ID in hex. Another member can respond if an address is reused. */
@@ -47,7 +48,7 @@ export async function requestSummary(
     const fields = summary === undefined ? [] : [summary.revision, summary.keys, summary.digest];
     const isValid =
       typeof isCopy === 'boolean' &&
-      Array.isArray(response.undecided) &&
+      areTies(response.undecided, response.undecidedStates) &&
       isLogExtent(response.log) &&
       [appliedIndex, lastIndex, ...fields].every(Number.isInteger);
     if (!isValid || response.id !== hexId(peer.id)) return undefined;

@@ -6,6 +6,7 @@
  * was emptied, restored, or given an older volume. A silent or lagging peer proves nothing.
  */
 import type { LogIndex } from '../../../base/ids.ts';
+import { isStringArray } from '../../../base/parse-like.ts';
 
 /** What a member reports of its raft log. The field names are on the wire. */
 export interface LogExtent {
@@ -30,6 +31,17 @@ export interface TiedState {
 
 /** By the peer's ID in hex. A tie that was stored without a state has none until the peer responds. */
 export type TiedStates = Readonly<Record<string, TiedState | undefined>>;
+
+/** Validates the `undecided` and `undecidedStates` of a peer's response. */
+export function areTies(ids: unknown, states: TiedStates | undefined): boolean {
+  const isState = (state: TiedState): boolean =>
+    [state.appliedIndex, state.syncedIndex].every(Number.isInteger);
+  return (
+    isStringArray(ids) &&
+    ids.every((id) => /^[\da-f]{1,16}$/.test(id)) &&
+    ids.flatMap((id) => states?.[id] ?? []).every(isState)
+  );
+}
 
 /** What one comparison has shown of a peer. */
 export interface Sighting {

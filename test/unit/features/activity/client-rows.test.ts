@@ -21,3 +21,10 @@ it('a client that has just connected again keeps its rate', () => {
   const { rows } = arranged([row('a', 500), row('a:1', 600, 10_000)], byHost);
   assert.equal(rows[0]?.callsPerMinute, 600);
 });
+
+it('a sum of rates stays within the range of a counter', () => {
+  const sumOf = (rate: number) =>
+    arranged([row('a:1', rate), row('a:2', rate)], byHost).rows[0]?.callsPerMinute;
+  assert.equal(sumOf(Number.MAX_SAFE_INTEGER), Number.MAX_SAFE_INTEGER);
+  assert.equal(sumOf(-Number.MAX_SAFE_INTEGER), 0);
+});

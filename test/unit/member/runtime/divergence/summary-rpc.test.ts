@@ -1,6 +1,9 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { requestReport } from '../../../../../src/features/self-healing/member-report.ts';
+import {
+  parseIntroduction,
+  requestReport,
+} from '../../../../../src/features/self-healing/member-report.ts';
 import type { ClusterMember } from '../../../../../src/member/cluster/member.ts';
 import { requestSummary } from '../../../../../src/member/runtime/divergence/summary-rpc.ts';
 import { REPORT } from '../../../../support/server/member-reports.ts';
@@ -20,4 +23,17 @@ it('DIVERGE-I6: a summary or report with an invalid log counts as silence, and s
   assert.deepEqual(await heard(REPORT.log), [true, true]);
   for (const log of [undefined, null, {}, { ...REPORT.log, lastIndex: null }])
     assert.deepEqual(await heard(log), [false, false]);
+});
+
+it('ties and mount points of the wrong type are not taken from a peer, since they would be stored', async () => {
+  const responding = (fields: object) => async () =>
+    JSON.stringify({ ...REPORT, isDiverged: false, undecided: ['3'], ...fields });
+  const isSummary = async (fields: object) =>
+    (await requestSummary(responding(fields), PEER, 0)) !== undefined;
+  assert.ok(await isSummary({ undecidedStates: { 3: { appliedIndex: 1, syncedIndex: 1 } } }));
+  assert.ok(await isSummary({ undecidedStates: { 3: undefined } }));
+  for (const id of [[], 'm3']) assert.ok(!(await isSummary({ undecided: [id] })));
+  assert.ok(!(await isSummary({ undecidedStates: { 3: { appliedIndex: {} } } })));
+  assert.equal(await requestReport(responding({ mountPoints: { 2: [1] } }), PEER), 'silent');
+  assert.equal(parseIntroduction('{"id":"2","mountPoints":[{}]}'), undefined);
 });
