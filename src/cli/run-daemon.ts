@@ -5,6 +5,7 @@
 
 import { isBackendFailure } from '../base/ports/backend.ts';
 import type { LogFields } from '../base/ports/logger.ts';
+import { EntryFailedError } from '../member/apply/entry-failure.ts';
 import { ServerError } from '../member/cluster/server-error.ts';
 import type { LogLevel } from '../member/config/log-options.ts';
 import { withoutPasswords } from '../member/config/secrets.ts';
@@ -108,6 +109,8 @@ async function notifyReady({ notify }: CommandHost, logger: NamedLogger): Promis
 
 /** Log fields for an error. An error without a code is a bug, so its stack trace is included. */
 function failureFields(error: unknown): LogFields {
+  if (error instanceof EntryFailedError)
+    return { ...failureFields(error.cause), ...errorFields(error) };
   if (!(error instanceof Error) || 'code' in error) return errorFields(error);
   return { error, stacktrace: error.stack };
 }

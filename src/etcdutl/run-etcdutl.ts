@@ -1,10 +1,12 @@
 /** The `etcdutl-ts` program: finds the subcommand, runs it, and returns the exit code. */
 import { CodedError } from '../base/coded-error.ts';
+import { isBug } from '../base/error-text.ts';
 import { CommandError, ExitCode } from '../cli/cobra/flag.ts';
 import { type ParsedFlags, parseFlags } from '../cli/cobra/flag-values.ts';
 import { helpFlag, usageOf } from '../cli/cobra/usage.ts';
 import type { CommandHost, Ending } from '../cli/command-host.ts';
 import { hintLine } from '../cli/hints.ts';
+import { EntryFailedError } from '../member/apply/entry-failure.ts';
 import { makeLogger, type NamedLogger } from '../server/platform/logging/logger.ts';
 import type { Command } from './commands/command.ts';
 import { GLOBAL_FLAGS, ROOT } from './commands/commands.ts';
@@ -110,12 +112,18 @@ async function run(
   } catch (error) {
     if (error instanceof OutputClosed) return { code: ExitCode.error };
     if (!(error instanceof CodedError)) throw error;
-    printError(`Error: ${errorText(error)}\n${hintLine(error)}`);
+    printError(`${bugTrace(error)}Error: ${errorText(error)}\n${hintLine(error)}`);
     const code = error instanceof CommandError ? error.exitCode : ExitCode.error;
     return { code: command.failureCode ?? code };
   } finally {
     progress?.end();
   }
+}
+
+/** The stack of a bug that an entry has met; empty for any other error. */
+function bugTrace(error: Error): string {
+  const isFound = error instanceof EntryFailedError && isBug(error.cause);
+  return isFound ? `${(error.cause as Error).stack}\n` : '';
 }
 
 /** Prints a command-line error twice, with `advice` in between, as etcdutl does. */

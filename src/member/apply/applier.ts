@@ -21,6 +21,7 @@ import { confStateJson } from './conf-state-json.ts';
 import { applyRequest } from './dispatch.ts';
 import { decodeEntry } from './entry-data.ts';
 import { decodeEntryWith } from './entry-errors.ts';
+import { entryFailure } from './entry-failure.ts';
 import type { ReplicatedState } from './replicated-state.ts';
 import { type LoggedRequest, mustBeDurable, type Outcome } from './requests.ts';
 import { type SpaceCheck, spaceCost } from './space-cost.ts';
@@ -94,11 +95,20 @@ export class Applier {
    * Applies the next entry. `nowMs` is monotonic time and affects no replicated state.
    *
    * Returns the remaining steps of an entry that covers too many keys for one event loop turn. They
-   * must all run before the next entry is applied.
+   * must all run before the next entry is applied. Any exception, also of a step, names the entry.
    */
   apply(entry: Entry, nowMs: number): Steps | undefined {
+    assert(entry.index > this.appliedIndex, 'entries must be applied once, and in order');
+    try {
+      const steps = this.#begin(entry, nowMs);
+      return steps && nameFailure(entry, steps);
+    } catch (error) {
+      throw entryFailure(entry, error);
+    }
+  }
+
+  #begin(entry: Entry, nowMs: number): Steps | undefined {
     const { buffer } = this.#ports;
-    assert(entry.index > buffer.appliedIndex, 'entries must be applied once, and in order');
     if (entry.type !== EntryType.EntryNormal) this.#applyConfChangeEntry(entry);
     else if (entry.data === undefined || entry.data.length === 0) {
       this.#ports.events.termStarted(entry.term);
@@ -165,6 +175,14 @@ export class Applier {
     buffer.setConfState(confStateJson(applied.confState));
     events.reconfigured(change.id, applied.rejected);
     if (applied.removedSelf) events.removed();
+  }
+}
+
+function* nameFailure(entry: Entry, steps: Steps): Steps {
+  try {
+    yield* steps;
+  } catch (error) {
+    throw entryFailure(entry, error);
   }
 }
 

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { CodedError } from '../../../src/base/coded-error.ts';
+import { isBug } from '../../../src/base/error-text.ts';
 import { SeededRandom } from '../../sim/seeded-random.ts';
 import { type Copies, passesCheck, served, writeCopies } from '../real-directory.ts';
 
@@ -99,6 +100,10 @@ describe('a corrupt data directory on the real disk', () => {
   async function start({ description }: Case): Promise<'harmless' | 'reported'> {
     const state = await served(scratch).catch((error: unknown) => {
       assert.ok(error instanceof CodedError, `${description}: ${String(error)}`);
+      assert.ok(
+        error.code !== 'APPLY_FAILED' || !isBug(error.cause),
+        `${description}: ${error.message}`,
+      );
       return undefined;
     });
     if (state === undefined) return 'reported';

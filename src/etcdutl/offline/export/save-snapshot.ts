@@ -15,13 +15,15 @@ import { loadMeta } from '../../../mvcc/index.ts';
 import { OfflineError } from '../errors.ts';
 import { layoutOf, openOwnState } from '../open-data-dir.ts';
 import { readOnlyPorts } from '../read-only.ts';
-import { catchUp } from './catch-up.ts';
+import { catchUp, type FailedEntry } from './catch-up.ts';
 import { checkHasWal } from './check-migration.ts';
 import { type MigrateOptions, type MigratePorts, openOwn } from './migrate-own.ts';
 
 export interface SaveSnapshotOptions extends Pick<MigrateOptions, 'paths' | 'segmentBytes'> {
   /** The absolute path of the snapshot file. An existing file is replaced atomically. */
   readonly file: string;
+  /** `--before-entry`: this entry and all later ones are left out. */
+  readonly failed?: FailedEntry | undefined;
 }
 
 export interface SavedSnapshot {
@@ -51,11 +53,11 @@ export async function saveSnapshot(
     throw new OfflineError('OFFLINE_REFUSED', text);
   }
   const storage = await openOwn(options, readOnly).catch((error: unknown) => {
-    if (!(error instanceof StateAheadError)) throw error;
+    if (!(error instanceof StateAheadError) || options.failed !== undefined) throw error;
   });
   if (storage === undefined) return saveWithoutWal(options, ports);
   try {
-    const { place, unsure } = await catchUp(storage, ports);
+    const { place, unsure } = await catchUp(storage, ports, options.failed);
     const sizeBytes = await replaceSnapshotFile(storage.backend, file, ports.files);
     return { index: place.index, unsure: unsure.length, sizeBytes };
   } finally {

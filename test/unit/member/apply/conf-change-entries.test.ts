@@ -93,7 +93,9 @@ describe('conf change entries', () => {
   it('APPLY-I8: a change of several members throws before anything is changed', () => {
     const { seen, applyV2, applier } = setUp();
     const changes = [3n, 4n].map((nodeId) => ({ type: ConfChangeAddNode, nodeId }));
-    assert.throws(() => applyV2({ changes }), { code: 'APPLY_UNSUPPORTED_ENTRY' });
+    assert.throws(() => applyV2({ changes }), {
+      message: /^failed to apply entry 1 .*: a joint membership change$/,
+    });
     assert.deepEqual([seen, applier.appliedIndex], [[], 0]);
   });
 });

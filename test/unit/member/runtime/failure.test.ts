@@ -115,7 +115,7 @@ describe('member: bugs', () => {
     put(sim, 'b', '1');
     put(sim, 'a', '1', { lease: 7n });
     await sim.until(() => sim.fatals.length > 0);
-    assert.ok(sim.fatals[0] instanceof InvariantError);
+    assert.ok((sim.fatals[0] as Error).cause instanceof InvariantError);
     await sim.pass(1000);
     await sim.stop();
     await sim.start();

@@ -4,6 +4,7 @@ import { describe, it } from 'node:test';
 import { equalBytes, latin1 } from '../../../../../src/base/bytes.ts';
 import { utf8Bytes } from '../../../../../src/base/utf8.ts';
 import { BboltFile, bytesSource } from '../../../../../src/bbolt/index.ts';
+import type { FailedEntry } from '../../../../../src/etcdutl/offline/export/catch-up.ts';
 import { migrateOwn } from '../../../../../src/etcdutl/offline/export/migrate-own.ts';
 import { saveSnapshot } from '../../../../../src/etcdutl/offline/export/save-snapshot.ts';
 import { SEGMENT_BYTES } from '../../../../sim/member-process.ts';
@@ -20,8 +21,8 @@ function portsOf(disks: SimDisks) {
   return { ...stoppedPorts(disks), logger: new RecordingLogger(), yieldTurn };
 }
 
-function save(disks: SimDisks) {
-  const options = { paths: PATHS, file: FILE, segmentBytes: SEGMENT_BYTES };
+function save(disks: SimDisks, failed?: FailedEntry) {
+  const options = { paths: PATHS, file: FILE, failed, segmentBytes: SEGMENT_BYTES };
   return saveSnapshot(options, portsOf(disks));
 }
 
@@ -47,6 +48,25 @@ describe('snapshot save of a stopped member', () => {
     );
     assert.equal(saved.unsure, 0);
     assert.deepEqual(await startedKeys(disks), keys);
+  });
+
+  it('MIGRATE-I7: names an entry that cannot be applied, and saves the writes before it', async () => {
+    const sim = await busyMember(6);
+    sim.holdsCommits = true;
+    await written(sim, 'in the log', 'acknowledged');
+    const failed = { index: sim.member.raft.appliedIndex + 1, term: sim.member.raft.term };
+    sim.appendEntry(Uint8Array.of(0xfa, 0x7f, 0));
+    await sim.until(() => sim.fatals.length > 0);
+    sim.crash('kill');
+    const { disks } = sim;
+    await assert.rejects(save(disks), {
+      message: new RegExp(`^failed to apply entry ${failed.index} \\(term ${failed.term}, unknown`),
+    });
+    await assert.rejects(save(disks, { ...failed, term: failed.term + 1 }), /WAL has no entry/);
+    await assert.rejects(save(disks, { index: 1, term: 1 }), /has applied entry 1,/);
+    const { index, unsure } = await save(disks, failed);
+    assert.deepEqual([index, unsure], [failed.index - 1, 1]);
+    assert.ok(latin1(disks.files.readFile(FILE)).includes('acknowledged'));
   });
 
   it('a disk failure keeps the previous snapshot file and leaves no .part file', async () => {
