@@ -97,7 +97,7 @@ export const STATE_MUTANTS: readonly Mutant[] = [
   {
     name: 'rights-unchecked-at-apply',
     file: 'src/member/apply/dispatch.ts',
-    text: ' ?? keyDenial(logged, identity, state)',
+    text: ' ?? keyDenial(logged, logged.identity, state)',
     replacement: '',
     breaks: 'a write is done that its user has lost the right to while it was on its way',
     preset: 'auth',
