@@ -298,7 +298,8 @@ describe('peer services', () => {
     const { status, headers, body } = await send('/downgrade/enabled', undefined, 'GET');
     assert.deepEqual([status, body.toString()], [200, 'true']);
     assert.equal(headers['content-type'], 'text/plain');
-    services.downgradeEnabled = () => Promise.reject(new TypeError('timed out'));
+    services.downgradeEnabled = () =>
+      Promise.reject(new ServerError('SERVER_TIMEOUT', 'timed out'));
     assert.deepEqual(await statusAndText('/downgrade/enabled', undefined, 'GET'), [
       500,
       'failed linearized read: timed out\n',
