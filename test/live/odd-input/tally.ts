@@ -3,8 +3,11 @@ import assert from 'node:assert/strict';
 import type { CallKind } from './call-kind.ts';
 import type { Outcome, Request } from './exchange.ts';
 
-/** Of the calls by each protocol or proxy. Far fewer would mean that most fail at the same check. */
-const SUCCESS_SHARE_MIN = 0.2;
+/**
+ * Of all calls, and of those by each protocol or proxy, whose share varies more. About half succeed;
+ * far fewer would mean that most fail at the same check.
+ */
+const SUCCESS_SHARE_MIN = { all: 1 / 3, each: 0.1 };
 /** The share of fewer calls is too much a matter of chance. */
 const SAMPLE_MIN = 30;
 const LAST_CALLS = 40;
@@ -58,9 +61,12 @@ export class Tally {
     assert.ok(lines.length === 0, `no call has succeeded of:\n${lines.join('\n')}`);
     for (const [via, { calls, successes }] of this.#byVia)
       assert.ok(
-        calls < SAMPLE_MIN || successes >= SUCCESS_SHARE_MIN * calls,
+        calls < SAMPLE_MIN || successes >= SUCCESS_SHARE_MIN.each * calls,
         `${via}: ${successes} of ${calls} succeeded`,
       );
+    const total = (name: 'calls' | 'successes'): number =>
+      this.#byVia.values().reduce((sum, counts) => sum + counts[name], 0);
+    assert.ok(total('successes') >= SUCCESS_SHARE_MIN.all * total('calls'), this.summary());
   }
 
   summary(): string {
