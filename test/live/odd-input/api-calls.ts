@@ -50,6 +50,7 @@ export function apiCalls(hasAuth: boolean): CallKind[] {
       subject: path,
       rejection: name === 'Authenticate' && !hasAuth ? /is not enabled/ : REJECTIONS[name],
       isDisruptive: DISRUPTIVE.test(name),
+      isIrreversible: name === 'Compact',
     };
     const mixed = ways.map(
       ([via, generate]): CallKind => ({

@@ -35,6 +35,8 @@ export interface CallKind {
   readonly isDisruptive?: boolean;
   /** In how many of 1,000 rounds it is called; in all unless given. */
   readonly share?: number;
+  /** Only the last batch calls it, so that the first meets a cluster where it has never happened. */
+  readonly isIrreversible?: boolean;
   /** It makes one mistake of its own, and is otherwise plausible. */
   readonly hasOneMistake?: boolean;
   readonly generate: (draw: Draw, listeners: Listeners) => Request;

@@ -114,12 +114,14 @@ class Run {
     await testbed.start(this.#joinUrls);
     await operator.setUp(this.#mock.url);
     for (const signal of SIGNALS) {
+      const isLast = signal === SIGNALS.at(-1);
+      const allowed = this.#kinds.filter(({ isIrreversible }) => isLast || isIrreversible !== true);
       for (let round = 0; round < rounds; round++) {
-        const kinds = this.#kinds.filter(({ share = 1000 }) => this.#random.chance(share));
+        const kinds = allowed.filter(({ share = 1000 }) => this.#random.chance(share));
         await this.#round([...kinds, ...this.#publications], this.#random.fork(), ODD);
       }
       await this.#publish(this.#random.fork());
-      if (signal === SIGNALS.at(-1)) await this.#finishCalls();
+      if (isLast) await this.#finishCalls();
       await this.#check();
       this.tally.note(`restart after ${signal}`);
       await testbed.restartAll(signal);
