@@ -56,7 +56,9 @@ export function apiCalls(hasAuth: boolean): CallKind[] {
       ([via, generate]): CallKind => ({
         ...traits,
         via,
-        share: TAKES_LONG.test(name) ? SLOW : Math.max(200, 1000 / ways.length),
+        share: TAKES_LONG.test(name)
+          ? SLOW
+          : Math.max(via === 'TCP gateway' ? 800 : 200, 1000 / ways.length),
         generate: (draw, all) => generate(draw, all, method),
       }),
     );

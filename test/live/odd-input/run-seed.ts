@@ -123,7 +123,7 @@ class Run {
       await this.#publish(this.#random.fork());
       if (isLast) await this.#finishCalls();
       await this.#check();
-      this.tally.note(`restart after ${signal}`);
+
       await testbed.restartAll(signal);
       await this.#check();
     }
@@ -185,7 +185,10 @@ class Run {
         for (let next = queue.shift(); next !== undefined; next = queue.shift())
           await perform(next);
       }),
-    );
+    ).finally(() => {
+      // After a failure, the other clients must not go on.
+      for (const queue of queues) queue.length = 0;
+    });
     this.#sender.disconnect();
     this.#turn++;
     await this.#testbed.checkResponding();

@@ -10,7 +10,8 @@ import type { Outcome, Request } from './exchange.ts';
 const SUCCESS_SHARE_MIN = { all: 1 / 3, each: 0.1 };
 /** The share of fewer calls is too much a matter of chance. */
 const SAMPLE_MIN = 30;
-const LAST_CALLS = 40;
+const LAST_CALLS = 60;
+const LAST_NOTES = 15;
 const PART_CHARACTERS_MAX = 300;
 
 export class Tally {
@@ -21,10 +22,14 @@ export class Tally {
   /** Formatted only after a failure. */
   readonly #last: (() => string)[] = [];
 
+  /** The calls without a complete response, one of which has probably caused a hang or an exit. */
+  readonly #open = new Set<() => string>();
+  readonly #notes: string[] = [];
   #calls = 0;
 
+  /** Kept apart from the calls: the mock peer goes on responding while a call hangs. */
   note(line: string): void {
-    this.#keep(() => shown(line));
+    if (this.#notes.push(shown(line)) > LAST_NOTES) this.#notes.shift();
   }
 
   /** Returns the function that takes the call's outcome, and tells whether it succeeded. */
@@ -32,8 +37,11 @@ export class Tally {
     const { subject, via, rejection } = kind;
     let result = 'in flight';
     this.#calls++;
-    this.#keep(() => `${describe(request)}\n    -> ${result}`);
+    const line = (): string => `${describe(request)}\n    -> ${result}`;
+    if (this.#last.push(line) > LAST_CALLS) this.#last.shift();
+    this.#open.add(line);
     return (outcome) => {
+      if (outcome.ending !== 'hung') this.#open.delete(line);
       const { ending, status = '', grpcStatus = '' } = outcome;
       const text = outcome.grpcStatus === undefined ? outcome.text : unescape(outcome.text);
       const isSuccess = succeeded(request, outcome);
@@ -78,11 +86,8 @@ export class Tally {
   }
 
   lastCalls(): string {
-    return this.#last.map((line) => line()).join('\n');
-  }
-
-  #keep(line: () => string): void {
-    if (this.#last.push(line) > LAST_CALLS) this.#last.shift();
+    const calls = [...this.#last.filter((line) => !this.#open.has(line)), ...this.#open];
+    return [...this.#notes, ...calls.map((line) => line())].join('\n');
   }
 }
 
