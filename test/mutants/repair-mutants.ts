@@ -4,36 +4,45 @@ import type { Mutant } from './mutant.ts';
 const SELF_HEALING = 'src/features/self-healing';
 const DIVERGENCE = 'src/member/runtime/divergence';
 const PROVENANCE = `${DIVERGENCE}/provenance.ts`;
+const FIRST_START = 'src/member/first-start';
 
 export const REPAIR_MUTANTS: readonly Mutant[] = [
   {
     name: 'bootstraps-on-silence',
-    file: `${SELF_HEALING}/new-cluster.ts`,
-    text: 'if (running.some(hasData)) return undefined;',
+    file: `${FIRST_START}/decide.ts`,
+    text: 'const { running, proposal } = evidence;',
     replacement:
-      'if (running.some(hasData)) return undefined; if (empty.size > 0 && silent.length > 0) return plan;',
+      'const { running, proposal } = evidence; if (evidence.empty.length > 0 && evidence.silent.length > 0) return create(situation, evidence, situation.plan.cluster);',
     breaks: 'wiped members bootstrap an empty cluster with the old IDs while the survivor is down',
   },
   {
     name: 'cluster-id-from-flags',
-    file: `${SELF_HEALING}/new-cluster.ts`,
+    file: `${FIRST_START}/empty-report.ts`,
     text: 'random.below(2 ** 32)',
     replacement: 'random.below(1)',
     breaks: 'lets a volume of an earlier install take part in raft',
   },
   {
-    name: 'timeouts-do-not-grow',
-    file: `${SELF_HEALING}/rejoin.ts`,
-    text: 'const NETWORK_MS_MAX = 30_000;',
-    replacement: 'const NETWORK_MS_MAX = 0;',
+    name: 'short-timeouts',
+    file: `${FIRST_START}/first-start.ts`,
+    text: 'return Math.max(10_000, requestTimeoutMs(config));',
+    replacement: 'return Math.min(1000, requestTimeoutMs(config));',
     breaks: 'never rejoins over slow connections',
   },
   {
     name: 'replaces-unmounted',
-    file: `${SELF_HEALING}/rejoin.ts`,
-    text: 'if (missing !== undefined) return missing;',
-    replacement: '',
+    file: `${FIRST_START}/decide.ts`,
+    text: 'return awaitVolumes(evidence, remembered) ?? {',
+    replacement: 'return awaitVolumes(evidence, remembered.slice(0, 0)) ?? {',
     breaks: 'has itself removed from the cluster because its volume is not mounted yet',
+  },
+  {
+    name: 'joins-on-one-word',
+    file: `${FIRST_START}/decide.ts`,
+    text: 'if (witnesses.length < voters.length / 2)',
+    replacement: 'if (witnesses.length < Math.min(1, voters.length))',
+    breaks: 'lets a wiped voter start under its old ID, because the peer that has seen it is down',
+    test: { file: 'unit/member/first-start/outcomes', pattern: 'FIRST-I1' },
   },
   {
     name: 'copy-counts',

@@ -1,55 +1,17 @@
-/** Checks whether the cluster would accept this member: as a new one, or with the ID in its WAL. */
+/** Checks whether the cluster would accept this member with the ID in its WAL. */
 import type { MemberId } from '../../base/ids.ts';
 import { memberId } from '../../member/cluster/ids.ts';
 import { type ClusterMember, hasPublished, hexId } from '../../member/cluster/member.ts';
 import type { Config } from '../../member/config/config.ts';
-import { initialClusterOf } from '../../member/config/initial-cluster.ts';
 import { type MemberUrl, urlTexts } from '../../member/config/member-url.ts';
-import { planBootstrap } from '../../member/data-dir/bootstrap-plan.ts';
 import {
   type FoundCluster,
   firstResponse,
   type RemoteCluster,
 } from '../../member/data-dir/remote-cluster.ts';
-import { checkNewClusterLocation } from '../start/check-location.ts';
-import { openFirstStart } from '../start/open-first-start.ts';
-import type { Prepared } from '../start/prepare.ts';
 import { PEER_TIMEOUT_MS } from './check-cluster.ts';
 import type { EtcdData } from './check-data.ts';
-import { checkSoleMember } from './check-sole-member.ts';
 import type { Report } from './report.ts';
-
-/** The phase `plan`, which only reads, for a member without a WAL. Returns the members that it would join. */
-export async function checkNewMember(
-  prepared: Prepared,
-  report: Report,
-): Promise<readonly ClusterMember[]> {
-  const { config, bootstrapPorts: ports } = prepared;
-  if (config.initialClusterState === 'new') {
-    const topic = config.selfHealing.autoRejoin ? 'data, if there is no cluster to rejoin' : 'data';
-    await report.check(topic, () => checkNewClusterLocation(config, report.logger));
-  }
-  const { discovery } = config;
-  if (discovery?.api === 'v2' && discovery.needsProxy && config.initialClusterState === 'new') {
-    report.error('new member: it needs discovery, and --discovery-proxy is not implemented');
-    return [];
-  }
-  const { members } = await initialClusterOf(config, ports.names);
-  if (discovery === undefined && config.initialClusterState === 'new' && members.length === 1)
-    await checkSoleMember(prepared, report);
-  if (discovery !== undefined || config.selfHealing.autoRejoin) {
-    report.skip('new member: the outcome of discovery or auto-rejoin, which change the cluster');
-    return [];
-  }
-  const plan = await planBootstrap(config, ports);
-  const { firstStart, close } = openFirstStart(plan, prepared);
-  const unknown = await firstStart.ask(PEER_TIMEOUT_MS).finally(close);
-  if (unknown !== undefined)
-    report.skip(
-      `new member: whether it has run before; it waits until its peers show that (${unknown})`,
-    );
-  return plan.initialMembers === undefined ? plan.others : [];
-}
 
 /** A member that was removed while it was down learns that only from the others. */
 export async function checkMembership(

@@ -6,8 +6,8 @@ import { checkIgnoredPassword } from '../../member/config/ignored/protections.ts
 import { loadConfig, type RunInvocation } from '../../member/config/load-config.ts';
 import { HttpRemoteCluster } from '../../server/peer/rpc/http-remote-cluster.ts';
 import { checkDataDir, hasRunAsProxy } from '../command/member-or-proxy.ts';
-import { checkSidecar, hasSidecar } from '../start/check-location.ts';
 import type { Prepared } from '../start/prepare.ts';
+import { checkSidecar, hasSidecar } from '../start/sidecar.ts';
 import { checkAddresses } from './check-addresses.ts';
 import {
   checkClusterWideSettings,
@@ -17,12 +17,8 @@ import {
 } from './check-cluster.ts';
 import { checkData, type EtcdData } from './check-data.ts';
 import { checkFiles, checkPermissions } from './check-files.ts';
-import {
-  checkMembership,
-  checkNewMember,
-  checkSameSettings,
-  runningMembers,
-} from './check-identity.ts';
+import { checkMembership, checkSameSettings, runningMembers } from './check-identity.ts';
+import { checkNewMember } from './check-new-member.ts';
 import { ReadOnlyFiles } from './live-files.ts';
 import { Report } from './report.ts';
 

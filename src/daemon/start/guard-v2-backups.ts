@@ -1,7 +1,7 @@
 import { setV2BackupGuard, V2_MARKER_KEY } from '../../member/data-dir/v2-backup-guard.ts';
 import type { Member } from '../../member/runtime/member.ts';
 import { NodeFileSystem } from '../../server/platform/files/node-file-system.ts';
-import { hasSidecar } from './check-location.ts';
+import { hasSidecar } from './sidecar.ts';
 import type { Stored } from './storage.ts';
 
 /**

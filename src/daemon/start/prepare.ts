@@ -3,10 +3,9 @@ import { assert } from '../../base/assert.ts';
 import { checkRecipients } from '../../features/backup/encryption.ts';
 import type { Config } from '../../member/config/config.ts';
 import type { NameResolver } from '../../member/config/name-resolver.ts';
-import type { BootstrapPorts } from '../../member/data-dir/bootstrap-plan.ts';
+import type { DiscoveryPorts } from '../../member/first-start/initial-plan.ts';
 import type { DialTls } from '../../server/client/peer-agents.ts';
 import { PeerTls } from '../../server/net/tls/peer-tls.ts';
-import { HttpRemoteCluster } from '../../server/peer/rpc/http-remote-cluster.ts';
 import type { NamedLogger } from '../../server/platform/logging/logger.ts';
 import { type LiveSettings, openLiveSettings } from '../../server/reload/live-settings.ts';
 import { loadOptionalCode, type OptionalCode } from './optional-code.ts';
@@ -19,8 +18,8 @@ export interface Prepared {
   readonly settings: LiveSettings;
   readonly peerTls: PeerTls;
   readonly dialTls: DialTls;
-  /** How a member without data finds its cluster. */
-  readonly bootstrapPorts: BootstrapPorts & { readonly remote: HttpRemoteCluster };
+  /** How a member without data finds the initial members. */
+  readonly discoveryPorts: DiscoveryPorts;
 }
 
 export async function prepare(
@@ -34,13 +33,12 @@ export async function prepare(
   const peerTls = await PeerTls.open(config.peerTls, logger);
   const settings = await openLiveSettings(config, logger);
   const dialTls: DialTls = peerTls.connect;
-  const bootstrapPorts: Prepared['bootstrapPorts'] = {
+  const discoveryPorts: DiscoveryPorts = {
     names,
-    remote: new HttpRemoteCluster(dialTls),
     discover: (service, own) => {
       assert(code.discovery !== undefined, 'discovery must be configured');
       return code.discovery.discover(service, own, logger.named('discovery'));
     },
   };
-  return { config, code, logger, settings, peerTls, dialTls, bootstrapPorts };
+  return { config, code, logger, settings, peerTls, dialTls, discoveryPorts };
 }

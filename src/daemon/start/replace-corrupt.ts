@@ -1,9 +1,11 @@
 /** Replaces a member whose data is corrupt. No other step moves a whole data directory aside. */
 
-import type { BootstrapPlan } from '../../member/data-dir/bootstrap-plan.ts';
+import { defined } from '../../base/assert.ts';
+import type { BootstrapPlan } from '../../member/data-dir/bootstrap.ts';
 import { isDamagedData } from '../../member/data-dir/quarantine.ts';
+import { FirstStart } from '../../member/first-start/first-start.ts';
 import { DataVolumes } from '../../server/platform/files/data-volumes.ts';
-import { openRejoin } from './open-rejoin.ts';
+import { firstStartPorts } from './open-first-start.ts';
 import type { Prepared } from './prepare.ts';
 
 /**
@@ -19,8 +21,9 @@ export async function replaceCorruptMember(
   const { config, logger } = prepared;
   if (!config.selfHealing.autoRejoin || !isDamagedData(error)) throw error;
   // Nothing is touched before a majority has agreed to take the member back without its data.
-  const plan = await openRejoin(prepared)
-    .planReplacement()
+  using ports = firstStartPorts(prepared);
+  const plan = await FirstStart.open(config, 'corrupt', ports)
+    .then((firstStart) => firstStart.plan())
     .catch((rejection: unknown) => {
       logger.error('failed to replace this member', { error: rejection });
       throw error;
@@ -29,5 +32,5 @@ export async function replaceCorruptMember(
     error,
     paths: new DataVolumes(config).quarantine(),
   });
-  return plan;
+  return defined(plan, 'a corrupt member must get a plan or an error');
 }

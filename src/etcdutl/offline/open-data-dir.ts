@@ -11,7 +11,7 @@ import type { LogIndex } from '../../base/ids.ts';
 import { type Backend, BackendError } from '../../base/ports/backend.ts';
 import { utf8Text } from '../../base/utf8.ts';
 import { BboltError, BboltFile } from '../../bbolt/index.ts';
-import { dataAboveOrBelow, dataBeside } from '../../member/data-dir/data-nearby.ts';
+import { dataAboveOrBelow, dataBeside } from '../../member/first-start/location.ts';
 import { backendSource, type DatabaseSource } from '../../member/state-transfer/backend-source.ts';
 import { readAnyFacts } from '../../member/state-transfer/snapshot-facts.ts';
 import { readPointer } from '../../server/disk-backend/state-dir-pointer.ts';

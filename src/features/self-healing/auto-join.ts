@@ -1,6 +1,6 @@
 /**
  * `--auto-join-urls`: a member without data, which the running cluster does not list, has the leader
- * add it as a learner. This is the leader's side of the peer request `join`; `rejoin.ts` sends it.
+ * add it as a learner. This is the leader's side of the peer request `join`; `member/first-start/` sends it.
  *
  * Adding a learner changes no quorum and removes nothing. It does send all data to a new address,
  * so the leader accepts only URLs that its own flag lists.
@@ -9,10 +9,6 @@ import { hexId } from '../../member/cluster/member.ts';
 import type { TaskPorts } from '../../member/runtime/task-ports.ts';
 import { awaitReadIndex, reconfigure } from '../../member/runtime/tasks/async-calls.ts';
 import { RepairError } from './repair-error.ts';
-
-export function mayJoin(peerUrls: readonly string[], autoJoinUrls: readonly string[]): boolean {
-  return peerUrls.every((url) => autoJoinUrls.includes(url));
-}
 
 /**
  * Handles `join`, whose body is the requester's peer URLs, joined by commas. Resolves to the hex ID
@@ -27,7 +23,7 @@ export async function addLearner(
   const { raft, reconfiguration } = member;
   const urls = [...new Set(text.split(','))];
   if (!raft.isLeader) throw new RepairError('it is not the leader');
-  if (!mayJoin(urls, autoJoinUrls)) {
+  if (!urls.every((url) => autoJoinUrls.includes(url))) {
     throw new RepairError('its --auto-join-urls does not list these URLs');
   }
   await awaitReadIndex(member);

@@ -70,7 +70,6 @@ export class Introductions implements PeriodicTask {
       revision: member.store.currentRevision,
       log: member.divergence.logExtent,
     };
-    // 0.11.0 takes a report without `nonces` for silence.
-    return JSON.stringify({ ...report, nonces: [] });
+    return JSON.stringify(report);
   }
 }

@@ -1,6 +1,6 @@
 /**
  * The leader's side of the peer request `rejoin`: it removes a member that has lost its data, and
- * adds a new member with the same peer URLs. `rejoin.ts` is the requester's side.
+ * adds a new member with the same peer URLs. `member/first-start/` is the requester's side.
  *
  * The URLs come from the membership, never from the request, so the request cannot direct data to a
  * new address. A voter is replaced by a voter, not by a learner: the old member was not voting
@@ -11,6 +11,7 @@ import { parseLike } from '../../base/parse-like.ts';
 import { retry } from '../../base/retry.ts';
 import { hexId } from '../../member/cluster/member.ts';
 import { replacementBlocker } from '../../member/cluster/quorum-rules.ts';
+import type { RejoinRequest } from '../../member/first-start/first-start.ts';
 import type { Provenance } from '../../member/runtime/divergence/provenance.ts';
 import type { TaskPorts } from '../../member/runtime/task-ports.ts';
 import { awaitReadIndex, reconfigure, sleep } from '../../member/runtime/tasks/async-calls.ts';
@@ -21,14 +22,6 @@ import { RepairError } from './repair-error.ts';
  */
 const TRIES = 15;
 const TRY_MS = 1000;
-
-/** The body of `rejoin`, as JSON. */
-export interface RejoinRequest {
-  /** The member's peer URLs as the membership lists them, joined by commas. */
-  readonly urls: string;
-  /** Hex ID of the member that has lost its data. */
-  readonly id: string;
-}
 
 /**
  * Handles `rejoin`, and resolves to the hex ID that the requester is to start with.

@@ -5,8 +5,15 @@ import { bootstrapLog } from '../../raft/index.ts';
 import { encodeBatch, type LogWriter } from '../../wal/index.ts';
 import { type ClusterMember, hexId, memberJson } from '../cluster/member.ts';
 import { ServerError } from '../cluster/server-error.ts';
-import type { BootstrapPlan } from './bootstrap-plan.ts';
-import type { OpenedStorage } from './open-storage.ts';
+import type { OpenedStorage, StorageIdentity } from './open-storage.ts';
+
+/** The identity of a member without data, and how its raft log starts. */
+export interface BootstrapPlan extends StorageIdentity {
+  /** The initial members of a new cluster; undefined for an empty log, which the leader fills. */
+  readonly initialMembers: readonly ClusterMember[] | undefined;
+  /** The other members, to connect to before the raft log lists any. */
+  readonly others: readonly ClusterMember[];
+}
 
 /**
  * Writes one entry per initial member of a new cluster, or none when joining, and resolves with the

@@ -4,7 +4,7 @@
  *
  * The move happens only after the cluster has replaced the member, which cannot be undone.
  * {@link rehearseQuarantine} and {@link probeDirectory} therefore run first, so that a read-only or
- * full disk fails the start while the membership is still intact (HEAL-I9).
+ * full disk fails the start while the membership is still intact (FIRST-I5).
  */
 import { dirname } from 'node:path';
 import { CodedError } from '../../base/coded-error.ts';

@@ -11,6 +11,15 @@ export interface FoundCluster {
   readonly members: readonly ClusterMember[];
 }
 
+/** The peer runs, but its member list may still lack what its WAL holds. */
+export class PeerReplayingError extends Error {
+  override readonly name = 'PeerReplayingError';
+
+  constructor(cause: unknown) {
+    super(`it may still be replaying its WAL: ${messageOf(cause)}`, { cause });
+  }
+}
+
 /** Requests to the member at a peer URL. Each rejects unless it gets a valid response in time. */
 export interface RemoteCluster {
   cluster(peerURL: string, timeoutMs: number): Promise<FoundCluster>;

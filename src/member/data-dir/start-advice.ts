@@ -78,6 +78,6 @@ function moveCommand(path: string, suffix: string): string {
   return `mv ${shellWord(path)} ${shellWord(`${path}.${suffix}`)}`;
 }
 
-function shellWord(text: string): string {
+export function shellWord(text: string): string {
   return /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
 }

@@ -3,7 +3,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Logger } from '../../base/ports/logger.ts';
 import type { DiscoveryConfig, V3DiscoveryConfig } from '../../member/config/discovery-config.ts';
-import type { Registration } from '../../member/data-dir/bootstrap-plan.ts';
+import type { Registration } from '../../member/first-start/initial-plan.ts';
 import { ClusterClient } from '../client/cluster-client.ts';
 import { clientDialTls } from '../client/dial-tls.ts';
 import { realClock, realScheduler } from '../platform/real-ports.ts';

@@ -3,7 +3,7 @@
 import { posix } from 'node:path';
 import { RpcError } from '../../grpc/index.ts';
 import type { V3DiscoveryConfig } from '../../member/config/discovery-config.ts';
-import type { Registration } from '../../member/data-dir/bootstrap-plan.ts';
+import type { Registration } from '../../member/first-start/initial-plan.ts';
 import {
   AuthenticateRequest,
   AuthService,

@@ -5,7 +5,7 @@
 
 import type { Logger } from '../../base/ports/logger.ts';
 import { retry } from '../../base/retry.ts';
-import type { Registration } from '../../member/data-dir/bootstrap-plan.ts';
+import type { Registration } from '../../member/first-start/initial-plan.ts';
 import { DiscoveryError } from './errors.ts';
 import type { Registrations, Registry } from './registry.ts';
 

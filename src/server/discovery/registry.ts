@@ -1,4 +1,4 @@
-import type { Registration } from '../../member/data-dir/bootstrap-plan.ts';
+import type { Registration } from '../../member/first-start/initial-plan.ts';
 
 /** The entries that a discovery service keeps for one new cluster. */
 export interface Registry {

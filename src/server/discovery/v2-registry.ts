@@ -1,7 +1,7 @@
 /** The v2 discovery protocol, which etcd 3.5 and discovery.etcd.io use. */
 
 import { posix } from 'node:path';
-import type { Registration } from '../../member/data-dir/bootstrap-plan.ts';
+import type { Registration } from '../../member/first-start/initial-plan.ts';
 import { ClientError } from '../client/errors.ts';
 import { PeerAgents } from '../client/peer-agents.ts';
 import { type PeerRequest, type PeerResponse, requestPeer } from '../client/peer-request.ts';

@@ -1,6 +1,6 @@
 /** Members that start without their data, under default settings. */
 import assert from 'node:assert/strict';
-import { existsSync, rmSync } from 'node:fs';
+import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { call, callBytes, encodeRequest, grpcClient } from '../../support/clients/grpc-client.ts';
@@ -22,9 +22,16 @@ async function loseDisk(member: MemberProcess): Promise<void> {
   rmSync(member.dataDir, { recursive: true });
 }
 
+/** Runs the command that the log of a waiting member prints. */
+async function confirm({ log }: MemberProcess): Promise<void> {
+  const command = /run this as its user: ([^"]+)"/.exec(log)?.[1];
+  assert.ok(command !== undefined, log);
+  assert.equal((await run('sh', ['-c', command])).code, 0);
+}
+
 describe('a member that has lost its disk', { skip: liveSkipReason('etcd') }, () => {
   for (const kind of ['etcd-ts', 'etcd'] as const) {
-    it(`STORAGE-I6: beside ${kind}, it waits for a peer, fails to start, and writes nothing`, async (t) => {
+    it(`FIRST-I1: beside ${kind}, it waits for a peer, fails to start, and writes nothing`, async (t) => {
       const cluster = await LiveCluster.start(3, { kind: [kind, kind, 'etcd-ts'] });
       t.after(() => cluster.dispose());
       const [a, b, lost] = cluster.members as [MemberProcess, MemberProcess, MemberProcess];
@@ -34,13 +41,13 @@ describe('a member that has lost its disk', { skip: liveSkipReason('etcd') }, ()
       await assert.rejects(lost.restart('--initial-cluster-state=existing'), REMEDY);
       await b.stop();
       lost.spawn();
-      await until('it waits', () => lost.log.includes('waiting for peers to show that it is new'));
+      await until('it waits', () => lost.log.includes('waiting until it can safely start'));
       b.spawn();
       await assert.rejects(lost.untilServing(), REMEDY);
       assert.ok(!existsSync(lost.dataDir));
     });
 
-    it(`START-I4: its flags name only itself, and its peers run ${kind} -> it creates no second cluster`, async (t) => {
+    it(`FIRST-I4: its flags name only itself, and its peers run ${kind} -> it creates no second cluster`, async (t) => {
       const first = await MemberProcess.start({
         kind: 'etcd-ts',
         name: 'm0',
@@ -86,7 +93,60 @@ describe('a member that has lost its disk', { skip: liveSkipReason('etcd') }, ()
     });
   }
 
-  it('STORAGE-I6: an etcd peer replays a long WAL before it lists the member as started', async (t) => {
+  it('FIRST-I1: the only voter that has seen it run is down -> it waits, and is then refused', async (t) => {
+    const ports = [await freePort(), await freePort(), await freePort()];
+    const initialCluster = ports.map((port, at) => `m${at}=http://127.0.0.1:${port}`).join();
+    const launch = async (at: number): Promise<MemberProcess> => {
+      const peerPort = ports[at] ?? 0;
+      const options = { kind: 'etcd-ts', name: `m${at}`, peerPort, initialCluster } as const;
+      const member = await MemberProcess.launch(options);
+      t.after(() => member.dispose());
+      return member;
+    };
+    const [witness, behind] = [await launch(0), await launch(1)];
+    await Promise.all([witness.untilServing(), behind.untilServing()]);
+    await behind.stop();
+    const lost = await launch(2);
+    // One of three voters is not half of them.
+    await until('it waits', () => lost.log.includes('too few voters confirm'));
+    await confirm(lost);
+    await lost.untilServing();
+    const client = grpcClient(witness.endpoint);
+    t.after(() => client.close());
+    await call(client, '/etcdserverpb.KV/Put', { key: Buffer.from('k') });
+    await Promise.all([loseDisk(lost), witness.kill()]);
+    behind.spawn();
+    lost.spawn();
+    await until('it waits again', () => lost.log.includes('too few voters confirm'));
+    assert.ok(!existsSync(lost.dataDir));
+    witness.spawn();
+    await assert.rejects(lost.untilServing(), REMEDY);
+  });
+
+  it('FIRST-I1: a voter dies between member add and the start -> the logged command lets it join', async (t) => {
+    const cluster = await LiveCluster.start(2, { flags: ['--strict-reconfig-check=false'] });
+    t.after(() => cluster.dispose());
+    const [a, dead] = cluster.members as [MemberProcess, MemberProcess];
+    const peerPort = await freePort();
+    const peerURLs = [`http://127.0.0.1:${peerPort}`];
+    await call(cluster.client(a), '/etcdserverpb.Cluster/MemberAdd', { peerURLs });
+    await dead.kill();
+    const added = await MemberProcess.launch({
+      kind: 'etcd-ts',
+      name: 'm2',
+      peerPort,
+      initialCluster: `m0=${a.peerUrl},m1=${dead.peerUrl},m2=${peerURLs[0]}`,
+      flags: ['--initial-cluster-state=existing'],
+    });
+    t.after(() => added.dispose());
+    await until('it waits', () => added.log.includes('too few voters confirm'));
+    await confirm(added);
+    await added.untilServing();
+    await call(cluster.client(a), '/etcdserverpb.KV/Put', { key: Buffer.from('k') });
+    assert.deepEqual(readdirSync(added.dataDir), ['member']);
+  });
+
+  it('FIRST-I1: an etcd peer replays a long WAL before it lists the member as started', async (t) => {
     const ports = [await freePort(), await freePort(), await freePort()];
     const initialCluster = ports.map((port, at) => `m${at}=http://127.0.0.1:${port}`).join();
     const launch = async (at: number, kind: 'etcd' | 'etcd-ts'): Promise<MemberProcess> => {
@@ -111,13 +171,13 @@ describe('a member that has lost its disk', { skip: liveSkipReason('etcd') }, ()
     await call(client, '/etcdserverpb.KV/Put', { key });
     await Promise.all([loseDisk(lost), a.stop(), b.kill()]);
     lost.spawn();
-    await until('it waits', () => lost.log.includes('waiting for peers to show that it is new'));
+    await until('it waits', () => lost.log.includes('waiting until it can safely start'));
     a.spawn();
     await assert.rejects(lost.untilServing(), REMEDY);
     assert.ok(!existsSync(lost.dataDir));
   });
 
-  it('START-I4: two of three initial members have lost their disks, and only a later one runs -> no second cluster', async (t) => {
+  it('FIRST-I4: two of three initial members have lost their disks, and only a later one runs -> no second cluster', async (t) => {
     const cluster = await LiveCluster.start(3, {
       flags: ['--strict-reconfig-check=false', '--max-cluster-version=3.5'],
     });

@@ -11,7 +11,7 @@ type Three = [MemberProcess, MemberProcess, MemberProcess];
 const REPAIR = '--auto-repair-interval=1h';
 
 describe('auto-repair when a repair may be unsafe', { skip: liveSkipReason('etcdctl') }, () => {
-  it('HEAL-I5: two disks are lost -> their members wait; bootstrapped again, they reject the survivor', async (t) => {
+  it('FIRST-I2: two disks are lost -> their members wait; bootstrapped again, they reject the survivor', async (t) => {
     const cluster = await clusterWith(t, 3, REPAIR);
     const [survivor, b, c] = cluster.members as Three;
     assert.equal(await ctl(survivor, 'put', 'old', 'x'), 'OK\n');
@@ -34,7 +34,7 @@ describe('auto-repair when a repair may be unsafe', { skip: liveSkipReason('etcd
     assert.equal(await ctl(b, 'get', 'old'), '');
   });
 
-  it('HEAL-I5: all disks are lost, with --initial-cluster-state existing -> only etcdutl-ts bootstrap creates a cluster', async (t) => {
+  it('FIRST-I2: all disks are lost, with --initial-cluster-state existing -> only etcdutl-ts bootstrap creates a cluster', async (t) => {
     const flags = ['--auto-rejoin', '--initial-cluster-state=existing'];
     const clientPort = await freePort();
     const bootstrap = () => utl('bootstrap', `--endpoints=127.0.0.1:${clientPort}`);

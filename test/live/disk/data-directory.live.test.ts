@@ -230,7 +230,7 @@ describe('files that a start does not need', { skip }, () => {
     }
   });
 
-  it("START-I3: etcd's data is one level below -> no new cluster, until `member` is created", async (t) => {
+  it("FIRST-I3: etcd's data is one level below -> no new cluster, until `member` is created", async (t) => {
     const member = await started(t);
     await member.stop();
     const wrong = `--data-dir=${member.folder}`;

@@ -127,7 +127,7 @@ describe('in a terminal', { skip: skip === false ? networkSkipReason() : skip },
 
   it('Ctrl-C ends one of three members that still waits for the others', async (t) => {
     const terminal = open(t, fromReadme(/^npm start -- (?:.*\\\n)*.*/m));
-    await terminal.shows(/waiting for peers to show that it is new/);
+    await terminal.shows(/waiting until it can safely start/);
     terminal.type(CTRL_C);
     await terminal.ended();
   });

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { Server } from '../../../src/daemon/server.ts';
 import { memberId } from '../../../src/member/cluster/ids.ts';
-import { emptyReport } from '../../../src/member/data-dir/empty-report.ts';
+import { emptyReport } from '../../../src/member/first-start/empty-report.ts';
 import { WalMetadata } from '../../../src/pb/index.ts';
 import { startingMemberHandler } from '../../../src/server/peer/serve/starting-member.ts';
 import { NodeFileSystem } from '../../../src/server/platform/files/node-file-system.ts';
@@ -181,9 +181,7 @@ describe('START-I1 a start that fails leaves nothing open', () => {
   it('serve: aborted while it waits for a quorum', async () => {
     const dataDir = newDirectory();
     // A peer that has no data either lets the member bootstrap, but never votes.
-    const report = JSON.stringify(
-      emptyReport(memberId([`http://127.0.0.1:${absent}`], 'etcd-cluster')),
-    );
+    const report = emptyReport(memberId([`http://127.0.0.1:${absent}`], 'etcd-cluster'), {});
     const empty = createHttpServer(startingMemberHandler('report', () => report));
     await once(empty.listen(absent, '127.0.0.1'), 'listening');
     const starting = () =>

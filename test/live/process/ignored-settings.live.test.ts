@@ -79,7 +79,7 @@ describe('CFG-I6: ignored settings', { skip: liveSkipReason('etcdctl') }, () => 
     assert.match(await ctl(member, '--user=root:secret', 'get', 'k'), /kept/);
   });
 
-  it('START-I3: the ignored --data-dir has data -> no new cluster', async (t) => {
+  it('FIRST-I3: the ignored --data-dir has data -> no new cluster', async (t) => {
     const { member, write, assertStops } = await stoppedMember(t);
     const other = join(member.folder, 'elsewhere', 'data');
     write({ 'data-dir': other });

@@ -10,7 +10,6 @@ import type { Logger } from '../../../src/base/ports/logger.ts';
 import { Backups } from '../../../src/features/backup/backups.ts';
 import type { BackupStore } from '../../../src/features/backup/store.ts';
 import { entriesBeforeSnapshot } from '../../../src/features/backup/stored-entries.ts';
-import { Rejoin } from '../../../src/features/self-healing/rejoin.ts';
 import { RepairError } from '../../../src/features/self-healing/repair-error.ts';
 import {
   SelfHealing,
@@ -21,10 +20,11 @@ import { ServerError } from '../../../src/member/cluster/server-error.ts';
 import type { BackupConfig } from '../../../src/member/config/backup-config.ts';
 import { type Config, requestTimeoutMs } from '../../../src/member/config/config.ts';
 import type { SelfHealingConfig } from '../../../src/member/config/self-healing-config.ts';
+import type { BootstrapPlan } from '../../../src/member/data-dir/bootstrap.ts';
 import { bootstrap } from '../../../src/member/data-dir/bootstrap.ts';
-import { type BootstrapPlan, planBootstrap } from '../../../src/member/data-dir/bootstrap-plan.ts';
 import { forceNewCluster } from '../../../src/member/data-dir/force-new-cluster.ts';
 import type { OpenedStorage } from '../../../src/member/data-dir/open-storage.ts';
+import type { Situation } from '../../../src/member/first-start/evidence.ts';
 import { askPeersOver } from '../../../src/member/runtime/corruption/peer-hashes.ts';
 import { Provenance } from '../../../src/member/runtime/divergence/provenance.ts';
 import { peerReadTimeoutMs } from '../../../src/member/runtime/health/health.ts';
@@ -43,7 +43,7 @@ import { SimPeerTransport } from '../network/sim-peer-transport.ts';
 import type { ProcessTime } from '../process-time.ts';
 import type { SeededRandom } from '../seeded-random.ts';
 import { SimDisks } from '../sim-disks.ts';
-import { awaitFirstStart, bootstrapPortsOf } from './first-plan.ts';
+import { planFirstStart } from './first-plan.ts';
 
 /** How a life ends: the process only, or the power of the machine. */
 export type CrashKind = 'kill' | 'power';
@@ -129,8 +129,8 @@ export class SimMachine {
   /** Its life has ended by itself, but its disks are not let go of yet. */
   #isEnding = false;
   #isPublished = false;
-  /** Made once in a life, with auto-rejoin. */
-  #planned: Promise<BootstrapPlan | undefined> | undefined;
+  /** Made once in a life. */
+  #planned: Promise<BootstrapPlan> | undefined;
 
   constructor(peerUrl: string, ports: MachinePorts) {
     this.name = ports.host.name;
@@ -179,7 +179,7 @@ export class SimMachine {
       time: host.time,
       random: random.fork(),
       logger: this.#logger(),
-      identity: () => this.#plan(),
+      identity: () => this.#plan('none'),
       fatal: (error) => this.#ends(process, error),
       onPowerLoss: () => this.#ends(process, new PowerLossError('the power is gone')),
       onAppend: (batch) => this.isForeign || events.appended(this, batch),
@@ -278,10 +278,9 @@ export class SimMachine {
 
   async #start(process: MemberProcess): Promise<void> {
     const { network, host, options, events } = this.#ports;
-    if (this.#ports.selfHealing?.config.autoRejoin === true) await this.#openRejoin();
+    if (this.#hasAutoRejoin) host.starting = { report: () => undefined };
     const opened = await process.open();
-    if (opened.isNew) this.#planned ??= host.rejoin?.planResumedStart(opened);
-    const plan = opened.isNew ? await this.#plan() : undefined;
+    const plan = opened.isNew ? await this.#plan(opened) : undefined;
     const questions = new PeerRpc(network, host, requestTimeoutMs(options));
     const callPeer = questions.peerCallerFor(opened.cluster);
     const provenance = (this.provenance = new Provenance(this.disks.files, '/data/member'));
@@ -350,8 +349,8 @@ export class SimMachine {
     questions: PeerRpc,
     origin: Origin & Pick<BootstrapPlan, 'others'>,
   ) {
-    const { time, rejoin } = this.host;
-    if (rejoin === undefined) return undefined;
+    const { time } = this.host;
+    if (!this.#hasAutoRejoin) return undefined;
     const logger = this.#logger();
     const askPeers = askPeersOver(questions, logger);
     const comparesHashes = this.#ports.selfHealing?.config.autoRepairIntervalMs !== 0;
@@ -408,42 +407,25 @@ export class SimMachine {
     return transport;
   }
 
-  async #plan(): Promise<BootstrapPlan> {
-    const { rejoin } = this.host;
-    this.#planned ??= rejoin?.planEmptyStart().then((plan) => defined(plan, 'there is no WAL'));
-    const planned = await this.#planned;
-    if (planned !== undefined) return planned;
-    const byFlags = this.#planByFlags();
-    this.#planned = byFlags;
-    return byFlags;
-  }
-
-  async #planByFlags(): Promise<BootstrapPlan> {
-    const plan = await planBootstrap(await this.#ports.config(), bootstrapPortsOf(this.#ports));
-    if (!this.reusesLostId) await awaitFirstStart(plan, this.#ports, this.#logger());
-    return plan;
-  }
-
-  async #openRejoin(): Promise<void> {
-    const { host, config } = this.#ports;
-    const ports = bootstrapPortsOf(this.#ports);
-    host.rejoin = new Rejoin(await config(), {
-      ...ports,
-      peerCallerFor: (cluster, networkMs) => ports.remote.peerCallerFor(cluster, networkMs),
-      scheduler: host.time,
-      logger: this.#logger(),
-      clock: host.time,
-      onBootstrapNeeded: () => undefined,
-      random: this.#ports.random.fork(),
-      disks: {
-        hasWal: () => this.hasWal,
-        unmounted: (expected) => {
-          if (this.lateVolume === undefined) return [];
-          return this.lateVolume.isInFstab ? [MOUNT_POINT] : expected;
-        },
-        rehearse: () => undefined,
+  #plan(data: Situation['data']): Promise<BootstrapPlan> {
+    const disks = {
+      hasWal: () => this.hasWal,
+      unmounted: (remembered: readonly string[]) => {
+        if (this.lateVolume === undefined) return [];
+        return this.lateVolume.isInFstab ? [MOUNT_POINT] : remembered;
       },
+    };
+    const reusesLostId = this.reusesLostId && !this.#hasAutoRejoin;
+    const machine = { ...this.#ports, disks, reusesLostId, logger: this.#logger() };
+    this.#planned ??= this.#ports.config().then((config) => {
+      const selfHealing = this.#ports.selfHealing?.config ?? config.selfHealing;
+      return planFirstStart({ ...config, selfHealing }, data, machine);
     });
+    return this.#planned;
+  }
+
+  get #hasAutoRejoin(): boolean {
+    return this.#ports.selfHealing?.config.autoRejoin === true;
   }
 
   /** The life ends by itself, soon: what runs now runs to its end. */

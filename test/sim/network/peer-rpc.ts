@@ -102,11 +102,10 @@ export class PeerRpc implements LeaderRequests, RemoteCluster, RemoteHashes {
   peerCallerFor(cluster: ClusterId, networkMs = 1000): CallPeer {
     return ({ peerURLs }, question, text) =>
       this.#askHost(peerURLs, 2000 + networkMs, async (host) => {
-        const { services, selfHealing, backups, rejoin, transport } = host;
+        const { services, selfHealing, backups, starting, transport } = host;
         if (services === undefined)
           return (
-            (question === 'report' ? (rejoin?.report() ?? host.emptyReport) : undefined) ??
-            Promise.reject(unusable())
+            (question === 'report' ? starting?.report() : undefined) ?? Promise.reject(unusable())
           );
         if (transport?.clusterId !== cluster) throw unusable();
         const response =
@@ -165,7 +164,7 @@ export class PeerRpc implements LeaderRequests, RemoteCluster, RemoteHashes {
         transmit(to, post, timeoutMs);
       };
       const asked = (): void => {
-        if ((to.services ?? to.rejoin ?? to.emptyReport) === undefined) return back(refuse);
+        if ((to.services ?? to.starting) === undefined) return back(refuse);
         new Promise<T>((given) => given(answer(to))).then(
           (value) => {
             // As it is now, not as it will be when it arrives.

@@ -5,8 +5,8 @@
  */
 
 import type { Backups } from '../../../src/features/backup/backups.ts';
-import type { Rejoin } from '../../../src/features/self-healing/rejoin.ts';
 import type { SelfHealing } from '../../../src/features/self-healing/self-healing.ts';
+import type { FirstStart } from '../../../src/member/first-start/first-start.ts';
 import type { PeerServices } from '../../../src/server/peer/serve/peer-services.ts';
 import { Figures } from '../cluster/figures.ts';
 import type { ProcessTime } from '../process-time.ts';
@@ -28,10 +28,8 @@ export class Host {
   services: PeerServices | undefined;
   backups: Backups | undefined;
   selfHealing: SelfHealing | undefined;
-  /** With auto-rejoin: responds to peers until the member runs. */
-  rejoin: Rejoin | undefined;
-  /** Without auto-rejoin: what an initial member responds until it runs. */
-  emptyReport: string | undefined;
+  /** Set while the peer port of a member that does not run yet is served. */
+  starting: Pick<FirstStart, 'report'> | undefined;
   serving: ServingMember | undefined;
 
   constructor(name: string, number: number, time: ProcessTime) {
@@ -46,8 +44,7 @@ export class Host {
     this.services = undefined;
     this.selfHealing = undefined;
     this.backups = undefined;
-    this.rejoin = undefined;
-    this.emptyReport = undefined;
+    this.starting = undefined;
     this.serving = undefined;
   }
 }

@@ -11,6 +11,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { hasPublished } from '../../../member/cluster/member.ts';
 import type { RemoteCluster } from '../../../member/data-dir/remote-cluster.ts';
+import { PeerReplayingError } from '../../../member/data-dir/remote-cluster.ts';
 import type { HttpRemoteCluster } from './http-remote-cluster.ts';
 
 /** The time allowed for queueing the entries, which are in memory. */
@@ -29,7 +30,7 @@ export function afterReplay(remote: HttpRemoteCluster): RemoteCluster {
         await sleep(QUEUE_MS);
         await remote.confirmApplied(peerURL, timeoutMs).catch(async (error: unknown) => {
           // An overloaded peer always lags by over a second. A read waits longer, but needs a quorum.
-          if (!(await remote.servesRead([peerURL], timeoutMs))) throw error;
+          if (!(await remote.servesRead([peerURL], timeoutMs))) throw new PeerReplayingError(error);
         });
         const next = await remote.cluster(peerURL, timeoutMs);
         isFinal = isDeepStrictEqual(next, found);

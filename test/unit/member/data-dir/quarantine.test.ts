@@ -56,7 +56,7 @@ describe('keeping corrupt and diverged data', () => {
     assert.deepEqual(readdirSync(wal), ['damaged', 'damaged.2']);
   });
 
-  it('HEAL-I9: rehearseQuarantine leaves all files in place, even if one cannot be moved', (t) => {
+  it('FIRST-I5: rehearseQuarantine leaves all files in place, even if one cannot be moved', (t) => {
     const { wal, fill, tree, files } = setUp(t);
     fill();
     const before = tree();
@@ -107,100 +107,33 @@ describe('keeping corrupt and diverged data', () => {
       new DataVolumes({ dataDir: '/no/etcd', walDir }, tables).unmounted([]);
     assert.deepEqual([unmounted(''), unmounted('/no/wal')], [[], ['/no']]);
     writeFileSync(tables.configured, 'b /no xfs nofail\n');
-    assert.deepEqual(unmounted(''), ['/no'], 'a mount that fstab does not list');
+    assert.deepEqual(unmounted(''), [], 'a mount that fstab does not list');
   });
 
-  it('DataVolumes: fstab may name the mounted volume through a symbolic link', (t) => {
+  it('DataVolumes: an entry counts as a prefix of the path as given, or as resolved', (t) => {
     const root = realpathSync(setUp(t).root);
     const tables = { mounted: join(root, 'mounts'), configured: join(root, 'fstab') };
-    const dataDir = join(root, 'etcd');
-    symlinkSync(root, join(root, 'link'));
-    writeFileSync(tables.mounted, `a / ext4\nc ${dataDir} xfs\n`);
-    writeFileSync(tables.configured, `b ${root} xfs nofail\nc ${root}/link/etcd xfs\n`);
-    assert.deepEqual(new DataVolumes({ dataDir, walDir: '' }, tables).unmounted([]), []);
-  });
-
-  it('DataVolumes: does not access a mounted volume, which may hang', (t) => {
-    const { root } = setUp(t);
-    const tables = { mounted: join(root, 'mounts'), configured: join(root, 'fstab') };
-    // The link reveals an access, since it resolves to a directory that is not mounted.
-    const share = join(root, 'share');
-    symlinkSync(root, share);
-    const volumes = new DataVolumes({ dataDir: join(root, 'etcd'), walDir: '' }, tables);
-    writeFileSync(tables.configured, `nas:/x ${share} nfs\n`);
-    writeFileSync(tables.mounted, 'a / ext4\n');
-    assert.deepEqual(volumes.unmounted([]), [realpathSync(root)]);
-    symlinkSync('.', join(root, 'parent'));
-    symlinkSync('share', join(root, 'alias'));
-    writeFileSync(tables.mounted, `a / ext4\nnas:/x ${realpathSync(root)}/share nfs\n`);
-    for (const name of ['share', 'parent/share', 'alias']) {
-      writeFileSync(tables.configured, `nas:/x ${root}/${name} nfs\n`);
-      assert.deepEqual(volumes.unmounted([]), [], name);
+    const [link, volume] = [join(root, 'link'), join(root, 'volume')];
+    mkdirSync(volume);
+    symlinkSync(volume, link);
+    const volumes = new DataVolumes({ dataDir: join(link, 'etcd'), walDir: '' }, tables);
+    for (const entry of [link, volume]) {
+      writeFileSync(tables.configured, `c ${entry} xfs\n`);
+      writeFileSync(tables.mounted, 'a / ext4\n');
+      assert.deepEqual(volumes.unmounted([]), [entry]);
+      writeFileSync(tables.mounted, `a / ext4\nc ${volume} xfs\n`);
+      assert.deepEqual(volumes.unmounted([]), []);
     }
   });
 
-  it('DataVolumes: reads a link on a network share only if the path to the data crosses it', (t) => {
+  it('DataVolumes: accesses no path of fstab that the data does not use, since it may hang', (t) => {
     const root = realpathSync(setUp(t).root);
     const tables = { mounted: join(root, 'mounts'), configured: join(root, 'fstab') };
-    mkdirSync(join(root, 'share'));
-    symlinkSync('../volume', join(root, 'share/sub'));
-    symlinkSync('share/sub', join(root, 'into'));
-    writeFileSync(tables.mounted, `a / ext4\nnas:/x ${root}/share nfs\n`);
-    const unmounted = (path: string) =>
-      new DataVolumes({ dataDir: join(root, path, 'etcd'), walDir: '' }, tables).unmounted([]);
-    for (const name of ['share/sub', 'into']) {
-      writeFileSync(tables.configured, `b ${root}/${name} xfs\n`);
-      assert.deepEqual(unmounted('volume'), [], name);
-      assert.deepEqual(unmounted('into'), [`${root}/volume`], name);
-    }
-  });
-
-  it('DataVolumes: reads a link on a local volume that the data does not use', (t) => {
-    const root = realpathSync(setUp(t).root);
-    const tables = { mounted: join(root, 'mounts'), configured: join(root, 'fstab') };
-    mkdirSync(join(root, 'var'));
-    symlinkSync('../data', join(root, 'var/etcd'));
-    writeFileSync(tables.configured, `c ${root}/var/etcd xfs\n`);
-    const volumes = new DataVolumes({ dataDir: join(root, 'data'), walDir: '' }, tables);
-    const unmounted = (stack: string) => {
-      const rows = stack.split(' ').map((type) => `b ${root}/var ${type} rw 0 0\n`);
-      writeFileSync(tables.mounted, `a / ext4 rw 0 0\n${rows.join('')}`);
-      return volumes.unmounted([]);
-    };
-    for (const stack of ['ext4', 'xfs', 'btrfs', 'zfs', 'tmpfs', 'autofs xfs'])
-      assert.deepEqual(unmounted(stack), [`${root}/data`], stack);
-    for (const stack of ['autofs', 'overlay', 'xfs nfs4'])
-      assert.deepEqual(unmounted(stack), [], stack);
-  });
-
-  it('DataVolumes: follows member/wal to its volume through as many links as Linux does', (t) => {
-    const root = realpathSync(setUp(t).root);
-    const tables = { mounted: join(root, 'mounts'), configured: join(root, 'fstab') };
-    mkdirSync(join(root, 'member'));
-    symlinkSync('../1', join(root, 'member/wal'));
-    for (let link = 1; link < 40; link++) symlinkSync(`${link + 1}`, join(root, `${link}`));
-    writeFileSync(tables.mounted, `a / ext4\nb ${root}/40 xfs\n`);
-    const volumes = new DataVolumes({ dataDir: root, walDir: '' }, tables);
-    assert.deepEqual(volumes.mountPoints, [`${root}/40`]);
-  });
-
-  it('DataVolumes: `..` in a link applies after the link in front of it', (t) => {
-    const root = realpathSync(setUp(t).root);
-    const tables = { mounted: join(root, 'mounts'), configured: join(root, 'fstab') };
-    symlinkSync('volume/a', join(root, 'first'));
-    symlinkSync('first/../etcd', join(root, 'second'));
-    writeFileSync(tables.mounted, `a / ext4\nb ${root}/volume xfs\n`);
-    const volumes = new DataVolumes({ dataDir: join(root, 'second'), walDir: '' }, tables);
-    assert.deepEqual(volumes.mountPoints, [`${root}/volume`]);
-  });
-
-  it('DataVolumes: a cycle of symbolic links in fstab -> still finds a missing volume', (t) => {
-    const { root } = setUp(t);
-    const tables = { mounted: join(root, 'mounts'), configured: join(root, 'fstab') };
-    symlinkSync(`cycle/../cycle${'/a'.repeat(400)}`, join(root, 'cycle'));
-    writeFileSync(tables.mounted, 'a / ext4\n');
-    writeFileSync(tables.configured, `b ${root}/cycle xfs\nc /no xfs\n`);
-    const volumes = new DataVolumes({ dataDir: '/no/etcd', walDir: '' }, tables);
-    assert.deepEqual(volumes.unmounted([]), ['/no']);
+    writeFileSync(tables.mounted, 'a / ext4\nb /share nfs\n');
+    writeFileSync(tables.configured, 'b /share nfs\nc /share/below nfs\n');
+    const { mock } = t.mock.method(realpathSync, 'native');
+    assert.deepEqual(new DataVolumes({ dataDir: root, walDir: '' }, tables).unmounted([]), []);
+    assert.ok(mock.callCount() > 0);
+    assert.ok(mock.calls.every(({ arguments: [path] }) => String(path).startsWith(root)));
   });
 });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { Registration } from '../../../../src/member/data-dir/bootstrap-plan.ts';
+import type { Registration } from '../../../../src/member/first-start/initial-plan.ts';
 import { joinRegistry, readRegistry } from '../../../../src/server/discovery/join-registry.ts';
 import type { Registrations, Registry } from '../../../../src/server/discovery/registry.ts';
 import { RecordingLogger } from '../../../support/fakes/recording-logger.ts';

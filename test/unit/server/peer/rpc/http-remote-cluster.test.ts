@@ -51,7 +51,7 @@ describe('http remote cluster', () => {
     ]);
   });
 
-  describe('STORAGE-I6: the list of a peer that may be replaying its WAL', () => {
+  describe('FIRST-I1: the list of a peer that may be replaying its WAL', () => {
     const NEW = '{"id":1,"peerURLs":[]}';
     const RAN = '{"id":1,"peerURLs":[],"name":"a","clientURLs":["http://a:2"]}';
     const ADDED = '{"id":2,"peerURLs":[]}';

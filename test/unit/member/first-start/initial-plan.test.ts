@@ -1,20 +1,24 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { RpcError } from '../../../../src/grpc/index.ts';
 import { clusterId, memberId } from '../../../../src/member/cluster/ids.ts';
 import type { ClusterMember } from '../../../../src/member/cluster/member.ts';
 import type { MemberVersions } from '../../../../src/member/cluster/versions.ts';
-import type { Registration } from '../../../../src/member/data-dir/bootstrap-plan.ts';
-import {
-  type BootstrapPlan,
-  planBootstrap,
-} from '../../../../src/member/data-dir/bootstrap-plan.ts';
+import type { Config } from '../../../../src/member/config/config.ts';
+import type { BootstrapPlan } from '../../../../src/member/data-dir/bootstrap.ts';
 import type {
   FoundCluster,
   RemoteCluster,
 } from '../../../../src/member/data-dir/remote-cluster.ts';
+import {
+  FirstStart,
+  type FirstStartPorts,
+} from '../../../../src/member/first-start/first-start.ts';
+import type { Registration } from '../../../../src/member/first-start/initial-plan.ts';
 import { DiscoveryError } from '../../../../src/server/discovery/errors.ts';
 import { load } from '../../../support/config-sources.ts';
 import { FakeNames } from '../../../support/fakes/fake-names.ts';
+import { sceneOf } from '../../../support/server/first-start-scene.ts';
 
 const [A, B, C] = ['http://10.0.0.1:2380', 'http://10.0.0.2:2380', 'http://10.0.0.3:2380'];
 const CLUSTER = `a=${A},b=${B},c=${C}`;
@@ -47,6 +51,27 @@ class FakeRemote implements RemoteCluster {
 
 function answer<T>(value: T | undefined): Promise<T> {
   return value === undefined ? Promise.reject(new TypeError('refused')) : Promise.resolve(value);
+}
+
+/** Decides once, among peers that run etcd. Those without a member list report that they are empty. */
+async function planBootstrap(
+  config: Config,
+  given: Partial<FirstStartPorts>,
+): Promise<BootstrapPlan> {
+  const { ports } = await sceneOf({ peers: [] }, () => undefined);
+  const firstStart = await FirstStart.open(config, 'none', {
+    ...ports,
+    ...given,
+    peerCallerFor: (cluster) => async (peer) => {
+      if (cluster !== 0n || config.initialClusterState !== 'new')
+        throw new RpcError('Unimplemented', '404');
+      return JSON.stringify({ member: peer.id.toString(16), cluster: '' });
+    },
+  });
+  const decision = await firstStart.judge();
+  if (decision.kind === 'refuse') throw decision.error;
+  assert.ok('plan' in decision && decision.plan !== undefined, decision.kind);
+  return decision.plan;
 }
 
 async function plan(remote: FakeRemote, ...argv: string[]): Promise<BootstrapPlan> {
@@ -159,7 +184,7 @@ describe('bootstrap plan: an existing cluster', () => {
       found.others.map(({ id }) => id),
       [1n],
     );
-    assert.deepEqual(remote.asked, ['http://bee:2380 10000']);
+    assert.deepEqual(remote.asked, ['http://bee:2380 10000', `${B} 10000`]);
   });
 
   for (const [cluster, reason] of [

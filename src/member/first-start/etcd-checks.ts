@@ -1,9 +1,7 @@
-/**
- * Identifies this member in an existing cluster, and checks that their versions are compatible
- * (`--initial-cluster-state=existing`).
- */
+/** Finds this member in a running cluster, and makes etcd's checks for `--initial-cluster-state=existing`. */
 import type { MemberId } from '../../base/ids.ts';
 import { CLUSTER_VERSION_MIN } from '../cluster/check-version.ts';
+import { memberId } from '../cluster/ids.ts';
 import { type ClusterMember, hexId } from '../cluster/member.ts';
 import { CLUSTER_VERSION } from '../cluster/release.ts';
 import { ServerError } from '../cluster/server-error.ts';
@@ -15,17 +13,50 @@ import {
   parseVersion,
   versionText,
 } from '../cluster/versions.ts';
+import type { Config } from '../config/config.ts';
 import type { InitialCluster, InitialMember } from '../config/initial-cluster.ts';
-import { parseMemberUrl } from '../config/member-url.ts';
+import { parseMemberUrl, urlTexts } from '../config/member-url.ts';
 import type { NameResolver } from '../config/name-resolver.ts';
 import { urlDifference } from '../config/same-urls.ts';
-import { type FoundCluster, firstResponse, type RemoteCluster } from './remote-cluster.ts';
+import {
+  type FoundCluster,
+  firstResponse,
+  type RemoteCluster,
+} from '../data-dir/remote-cluster.ts';
+import type { Situation } from './evidence.ts';
+import { memberAt, type SurveyOptions } from './survey.ts';
+
+/** Returns the function that finds this member's entry in a peer's member list. */
+export function ownFinder(
+  { plan, isNew, autoRejoin }: Situation,
+  config: Pick<Config, 'initialClusterToken' | 'maxLearners'> & { readonly listed: InitialCluster },
+  names: NameResolver,
+): SurveyOptions['findOwn'] {
+  // etcd's errors show the members in the order of the IDs that they would have in a new cluster.
+  const idOf = ({ peerUrls }: InitialMember): MemberId =>
+    memberId(urlTexts(peerUrls), config.initialClusterToken);
+  const members = config.listed.members.toSorted((a, b) => (idOf(a) < idOf(b) ? -1 : 1));
+  return async (cluster) => {
+    const own = memberAt(plan.own.peerURLs, cluster);
+    // Auto-rejoin does not require `--initial-cluster` to be complete: members may have been added since.
+    if (isNew || (autoRejoin && own !== undefined)) return { own };
+    try {
+      const id = await ownIdIn(cluster, { ...config.listed, members }, names);
+      if (cluster.members.filter(({ isLearner }) => isLearner).length > config.maxLearners)
+        throw startupError('membership: too many learner members in cluster');
+      return { own: cluster.members.find((member) => member.id === id) };
+    } catch (error) {
+      if (error instanceof ServerError) return { mismatch: error };
+      throw error;
+    }
+  };
+}
 
 /**
  * The ID of `initial.own` in the cluster `found`. Both must have the same members, matched by peer
  * URLs in the order of `initial`. Rejects with SERVER_START_REFUSED.
  */
-export async function ownIdIn(
+async function ownIdIn(
   found: FoundCluster,
   initial: InitialCluster,
   names: NameResolver,
@@ -67,7 +98,7 @@ async function matchOf(
 }
 
 /**
- * Rejects with SERVER_START_REFUSED unless at least one of `others` reports the cluster version,
+ * Resolves to an error unless at least one of `others` reports the cluster version,
  * and this server supports every reported version. A downgrade in progress makes no difference
  * (docs/decisions/0007).
  */
@@ -75,7 +106,7 @@ export async function checkVersions(
   others: readonly ClusterMember[],
   remote: RemoteCluster,
   timeoutMs: number,
-): Promise<void> {
+): Promise<ServerError | undefined> {
   const errors: string[] = [];
   const responses = await Promise.all(
     others.map(({ peerURLs }) =>
@@ -86,15 +117,14 @@ export async function checkVersions(
   const rejection = (reason: string): ServerError =>
     startupError(`incompatible with current running cluster: ${reason}`);
   if (versions.length === 0)
-    throw rejection(['no member reported its version', ...errors].join('; '));
+    return rejection(['no member reported its version', ...errors].join('; '));
   const other = versions.find(
     (version) => isLower(version, CLUSTER_VERSION_MIN) || isLower(CLUSTER_VERSION, version),
   );
-  if (other !== undefined) {
-    throw rejection(
-      `its version is ${other}, and this server supports ${CLUSTER_VERSION_MIN} to ${CLUSTER_VERSION}`,
-    );
-  }
+  if (other === undefined) return undefined;
+  return rejection(
+    `its version is ${other}, and this server supports ${CLUSTER_VERSION_MIN} to ${CLUSTER_VERSION}`,
+  );
 }
 
 /**
