@@ -7,6 +7,7 @@ import { CodedError } from '../../base/coded-error.ts';
 import { messageOf } from '../../base/error-text.ts';
 import { retry } from '../../base/retry.ts';
 import { hexId } from '../../member/cluster/member.ts';
+import { findUrlMistake } from '../../member/config/member-url.ts';
 import { ClusterService, type Member } from '../../pb/index.ts';
 import type { Session } from '../../server/client/session.ts';
 import type { MemberProbe, PeerView } from './member-probe.ts';
@@ -61,10 +62,10 @@ export interface Replaced {
 
 /**
  * Replaces a member; a learner is replaced by a learner. Rejects with REPLACE_REJECTED, having
- * changed nothing, if the member is unknown or ambiguous, the new name or peer URLs are taken, or
- * {@link checkPeerViews} fails. If the add fails after the removal, it also rejects with
- * REPLACE_REJECTED, and the message gives the command that finishes the job. Other failed calls
- * reject with RpcError.
+ * changed nothing, if the member is unknown or ambiguous, the new name or peer URLs are taken, a
+ * peer URL is mistyped, or {@link checkPeerViews} fails. If the add fails after the removal, it also
+ * rejects with REPLACE_REJECTED, and the message gives the command that finishes the job. Other
+ * failed calls reject with RpcError.
  */
 export async function replaceMember(
   session: Pick<Session, 'call'>,
@@ -87,6 +88,9 @@ export async function replaceMember(
     );
   const others = members.filter((member) => member !== oldMember);
   const peerURLs = [...(request.peerURLs.length > 0 ? request.peerURLs : oldMember.peerURLs)];
+  const mistake = findUrlMistake(peerURLs);
+  if (mistake !== undefined)
+    throw new ReplaceError(`${mistake}; nothing was changed. Give the correct URL in --peer-urls`);
   const holders = others.filter((other) => other.peerURLs.some((url) => peerURLs.includes(url)));
   if (holders.length > 0)
     throw new ReplaceError(`the peer URLs are already used by ${namesOf(holders)}`);

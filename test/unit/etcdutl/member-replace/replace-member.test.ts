@@ -19,6 +19,9 @@ interface Scene {
   readonly leader?: number;
   readonly version?: string;
   readonly name?: string;
+  readonly peerURLs?: readonly string[];
+  /** The port in the stored peer URLs. */
+  readonly port?: number;
   /** `etcd_ts_spare_voters`, for the members that export it. */
   readonly spare?: Readonly<Record<number, number>>;
 }
@@ -31,11 +34,13 @@ async function replace({
   leader = 1,
   version = '3.7.0',
   name = '',
+  peerURLs = [],
+  port = 1,
   spare = {},
 }: Scene): Promise<string> {
   const ids = [1, 2, 3, 4, 5];
   const members = ids.map((id) =>
-    Member.create({ ID: BigInt(id), name: `m${id}`, peerURLs: [`http://m${id}:1`] }),
+    Member.create({ ID: BigInt(id), name: `m${id}`, peerURLs: [`http://m${id}:${port}`] }),
   );
   const log: string[] = [];
   let pauses = 0;
@@ -66,7 +71,7 @@ async function replace({
   const pause = async () => {
     pauses++;
   };
-  await replaceMember({ call }, { member: 'm5', name, peerURLs: [] }, { probe, pause }).catch(
+  await replaceMember({ call }, { member: 'm5', name, peerURLs }, { probe, pause }).catch(
     (error: unknown) => log.push(messageOf(error)),
   );
   return log.join();
@@ -101,6 +106,17 @@ describe('member replace', () => {
       /^the cluster would reject the new member.* m4/,
     );
     assert.match(await replace({ ...scene, name: 'm2' }), /^another member is named m2/);
+  });
+
+  it('REPLACE-I2: nothing is removed for a mistyped peer URL, given or stored', async () => {
+    const scene = { silent: [5], down: () => [5] };
+    assert.match(await replace({ ...scene, peerURLs: ['http://m6:88777'] }), /^the port of .*m6/);
+    assert.match(await replace({ ...scene, peerURLs: ['http://m6\u200b:1'] }), /^the host of/);
+    assert.match(await replace({ ...scene, port: 88777 }), /^the port of .*m5.*--peer-urls/);
+    assert.equal(
+      await replace({ ...scene, port: 88777, peerURLs: ['http://m5:1'] }),
+      'MemberRemove,MemberAdd',
+    );
   });
 
   it('REPLACE-I3: nothing is removed without a synced quorum, which the leader judges if it can', async () => {
