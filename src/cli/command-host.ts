@@ -2,11 +2,12 @@
 
 import { readFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
-import { setTimeout as delay } from 'node:timers/promises';
 import type { MemoryPlan } from '../member/config/memory-plan.ts';
 import { withoutUrlPasswords } from '../member/config/secrets.ts';
+import { sleep } from '../member/runtime/tasks/async-calls.ts';
 import { findDefaultHost } from '../server/platform/dns/default-host.ts';
 import { flushLogs } from '../server/platform/logging/last-lines.ts';
+import { realScheduler } from '../server/platform/real-ports.ts';
 import {
   type Notified,
   type ServiceState,
@@ -76,7 +77,7 @@ export function processHost(): CommandHost {
     hasTerminal: process.stderr.isTTY === true,
     stopSignal,
     onHangup: (listener) => process.on('SIGHUP', listener),
-    sleep: (ms) => delay(ms),
+    sleep: (ms) => sleep(realScheduler, ms),
     notify,
     onUncaught: (handle) => {
       process.on('uncaughtException', (error) => {

@@ -221,6 +221,13 @@ describe('process: start', () => {
     });
   });
 
+  it('a stop timeout beyond the range of a timer -> the stop still writes member/snap/db', async () => {
+    await withMember({ flags: ['--write-db-at-stop-timeout=8760h'] }, async (member) => {
+      await member.stop();
+      assert.ok(existsSync(join(member.dataDir, 'member', 'snap', 'db')));
+    });
+  });
+
   it('a data directory that cannot be made -> one fatal line that names it', async () => {
     const folder = temporaryFolder();
     writeFileSync(join(folder, 'file'), '');
