@@ -1,17 +1,13 @@
 /** A backup in a bucket of Amazon S3 or an S3-compatible server. */
 import { Readable } from 'node:stream';
-import {
-  DeleteObjectCommand,
-  GetObjectCommand,
-  paginateListObjectsV2,
-  S3Client,
-} from '@aws-sdk/client-s3';
+import { DeleteObjectCommand, GetObjectCommand, S3Client } from '@aws-sdk/client-s3';
 import { Upload } from '@aws-sdk/lib-storage';
 import type { BucketLocation } from '../../../member/config/backup-url.ts';
 import { BackupError } from '../backup-error.ts';
 import type { BackupStore, Chunks } from '../store.ts';
 import { type AwsSettings, loadAwsSettings } from './aws-settings.ts';
 import { addContentMd5 } from './content-md5.ts';
+import { listKeys } from './list-keys.ts';
 import { ProxyAwareAgent } from './proxy-aware-agent.ts';
 import { download } from './resumed-download.ts';
 
@@ -117,11 +113,7 @@ export class BucketStore implements BackupStore {
   async #listNames(start: string, delimiter?: string): Promise<string[]> {
     const { bucket, prefix } = this.#location;
     const request = { Bucket: bucket, Prefix: prefix + start, Delimiter: delimiter };
-    const keys: string[] = [];
-    for await (const page of paginateListObjectsV2({ client: this.#client }, { ...request })) {
-      for (const { Key = '' } of page.Contents ?? []) keys.push(Key);
-      for (const { Prefix = '' } of page.CommonPrefixes ?? []) keys.push(Prefix);
-    }
+    const keys = await listKeys(this.#client, request);
     // Some servers ignore the prefix.
     return keys
       .filter((key) => key.startsWith(request.Prefix))

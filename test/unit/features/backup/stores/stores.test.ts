@@ -102,6 +102,80 @@ describe('the bucket store', () => {
     await assert.rejects(buffer(store.read('a/3')), { code: 'BACKUP_MISSING' });
   });
 
+  describe('BACKUP-I17: a listing of several pages', () => {
+    const NAMES = ['a/1', 'a/2', 'a/3', 'b/1', 'c/1', 'c/2', 'd/1'];
+    const token = (text: string) => `<NextContinuationToken>${text}</NextContinuationToken>`;
+    const truncated = (is: boolean) => `<IsTruncated>${is}</IsTruncated>`;
+    /** The two entries after `after`. `more` gives the elements that describe the next page. */
+    const page = (
+      query: URLSearchParams,
+      after: string | null,
+      more: (last: string, isCut: boolean) => string = (_, isCut) => truncated(isCut),
+    ): string => {
+      const keys = NAMES.map((name) => `p/${name}`).filter((key) => key > (after ?? ''));
+      const all = [...new Set(keys.map((key) => (query.has('delimiter') ? key.slice(0, 4) : key)))];
+      const shown = all.slice(0, 2);
+      const entries = shown.map((key) =>
+        key.endsWith('/')
+          ? `<CommonPrefixes><Prefix>${key}</Prefix></CommonPrefixes>`
+          : `<Contents><Key>${key}</Key></Contents>`,
+      );
+      return entries.join('') + more(shown.at(-1) ?? '', all.length > 2);
+    };
+    const withToken = (last: string, isCut: boolean) =>
+      truncated(isCut) + (isCut ? token(last) : '');
+    const storeOf = async (t: TestContext, respond: (query: URLSearchParams) => string) => {
+      isolate(t);
+      const endpoint = await serve(t, ({ url = '' }, response) =>
+        response.end(`<R>${respond(new URLSearchParams(url.split('?')[1]))}</R>`),
+      );
+      return bucketAt(t, `endpoint=${endpoint}`);
+    };
+    type Servers = Record<string, (query: URLSearchParams) => string>;
+
+    const complete: Servers = {
+      'has tokens': (query) => page(query, query.get('continuation-token'), withToken),
+      'has only version 1': (query) => page(query, query.get('marker')),
+      'has only version 1, and sends NextMarker after an empty page': (query) =>
+        query.has('marker')
+          ? page(query, query.get('marker'))
+          : `${truncated(true)}<NextMarker>p/</NextMarker>`,
+      'sends an empty token': (query) =>
+        page(query, query.get('marker'), (_, isCut) => truncated(isCut) + token('')),
+      'repeats its token': (query) =>
+        page(query, query.get('marker'), (_, isCut) => truncated(isCut) + token('same')),
+      'echoes the token on the last page': (query) => {
+        const given = query.get('continuation-token');
+        return page(
+          query,
+          given,
+          (last, isCut) => truncated(isCut) + token(isCut ? last : `${given}`),
+        );
+      },
+      'begins with empty pages': (query) => {
+        const given = query.get('continuation-token') ?? '';
+        return given.length < 3 ? withToken(`${given}0`, true) : page(query, given, withToken);
+      },
+    };
+    for (const [name, respond] of Object.entries(complete))
+      it(`the server ${name} -> every name, once`, async (t) => {
+        const store = await storeOf(t, respond);
+        assert.deepEqual(await store.list(), NAMES);
+        assert.deepEqual(await store.directories(), ['a', 'b', 'c', 'd']);
+      });
+
+    const stuck: Servers = {
+      'always sends the first page': (query) => page(query, null),
+      'ignores its own token': (query) => page(query, null, withToken),
+      'sends an empty page that leads nowhere': () => truncated(true),
+    };
+    for (const [name, respond] of Object.entries(stuck))
+      it(`the server ${name} -> fails`, async (t) => {
+        const failure = { code: 'BACKUP_STORE', message: /the listing is truncated/ };
+        await assert.rejects((await storeOf(t, respond)).list(), failure);
+      });
+  });
+
   for (const honorsRange of [true, false]) {
     it(`resumes a cut response; the server ${honorsRange ? 'honors' : 'ignores'} Range`, async (t) => {
       isolate(t);
