@@ -134,6 +134,14 @@ describe('the Helm chart', { skip: kubernetesSkipReason() }, () => {
     assert.equal(status, 201, body);
   });
 
+  it('confirmEmpty -> only then does the Job skip the check of the backup', async () => {
+    for (const confirmEmpty of [false, true]) {
+      const items = await render({ bootstrap: true, tls: { source: 'none' }, confirmEmpty });
+      const { command } = find(items, 'Job').spec.template.spec.containers[0];
+      assert.equal(command.includes('--confirm-empty'), confirmEmpty);
+    }
+  });
+
   it('helm template and kubectl apply -> a new Job only if its pod is corrected', async () => {
     const apply = async (repository: string): Promise<number> => {
       const items = await render({

@@ -245,6 +245,13 @@ export class MemberProcess {
     });
   }
 
+  /** What `etcd-ts dry-run` prints with this member's flags, and `flags`. */
+  async dryRun(...flags: string[]): Promise<string> {
+    const [command, ...script] = ownCommand('etcd-ts');
+    const own = this.#line.slice(this.#line.findIndex((word) => word.startsWith('--name=')));
+    return (await run(command, [...script, 'dry-run', ...own, ...flags])).stdout;
+  }
+
   async untilServing(timeoutMs = SERVING_MS_MAX): Promise<void> {
     const until = Date.now() + timeoutMs;
     let ended: number | undefined;

@@ -5,6 +5,8 @@ confirmRevision: 0
 # Creates the cluster, as `helm install` does by itself. Tools that run `helm template`, such as Argo CD,
 # need it for the first install. Remove it once the members are ready.
 bootstrap: false
+# Creates an empty cluster even if backup.url holds keys, or cannot be listed. Remove it once the members are ready.
+confirmEmpty: false
 # Has the API server reject the deletion of a pod that the quorum needs, as in a rollout while another pod
 # is down. Needs Kubernetes 1.30, and the permission to create a ValidatingAdmissionPolicy.
 quorumGuard: false

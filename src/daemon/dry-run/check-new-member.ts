@@ -18,6 +18,7 @@ import {
   startingPeerHandler,
   warnOfDataBeside,
 } from '../start/open-first-start.ts';
+import { BackupCheck } from '../start/permit-bootstrap.ts';
 import type { Prepared } from '../start/prepare.ts';
 import { PEER_TIMEOUT_MS } from './check-cluster.ts';
 import type { Report } from './report.ts';
@@ -40,6 +41,11 @@ export async function checkNewMember(
   if (decision.kind === 'refuse') throw decision.error;
   if (decision.kind === 'join') return decision.plan?.others ?? decision.cluster.members;
   if (decision.kind === 'wait') reportWait(decision, hintOf(decision, ports.disks), report);
+  if (decision.kind === 'wait' && decision.remedy?.kind === 'bootstrap') {
+    using check = new BackupCheck(prepared);
+    const objection = await check.objection();
+    if (objection) report[objection.isFinal ? 'error' : 'warn'](`new member: ${objection.reason}`);
+  }
   if (decision.kind === 'replace')
     report.warn(
       `new member: it has run before, and would ask the leader to replace ${hexId(decision.own.id)}`,

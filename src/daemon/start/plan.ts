@@ -8,12 +8,12 @@ import type { BootstrapPlan } from '../../member/data-dir/bootstrap.ts';
 import type { StorageIdentity } from '../../member/data-dir/open-storage.ts';
 import { FirstStart } from '../../member/first-start/first-start.ts';
 import { RaftSenders } from '../../member/first-start/raft-senders.ts';
-import { startingMemberHandler } from '../../server/peer/serve/starting-member.ts';
 import { DataVolumes } from '../../server/platform/files/data-volumes.ts';
 import { realClock } from '../../server/platform/real-ports.ts';
 import { awaitPeers } from './await-peers.ts';
 import type { Listening } from './listen.ts';
 import { firstStartPorts, startingPeerHandler, warnOfDataBeside } from './open-first-start.ts';
+import { BackupCheck, bootstrapHandler } from './permit-bootstrap.ts';
 import { checkSidecar } from './sidecar.ts';
 
 export interface Planned extends Listening {
@@ -85,23 +85,23 @@ class Planner {
   }
 
   async plan(data: 'none' | StorageIdentity): Promise<BootstrapPlan | undefined> {
-    const { config, attempt, listeners } = this.#listening;
+    const { config, attempt, listeners, logger } = this.#listening;
     const { isTemporary, hasUnusedPeerPort } = this.#options;
     using ports = firstStartPorts(this.#listening);
     attempt.stack.push(() => ports[Symbol.dispose]());
     const senders = this.servePeers();
-    const permitBootstrap = (): string => {
-      this.#firstStart?.permitBootstrap();
-      return '';
-    };
+    const permit = () => this.#firstStart?.permitBootstrap();
     this.#firstStart = await FirstStart.open(config, data, {
       ...ports,
       disks: isTemporary ? { ...ports.disks, findMisplaced: () => undefined } : ports.disks,
       senders: hasUnusedPeerPort ? undefined : senders,
       // The operator's `bootstrap` request goes to the client port, because the peer port accepts a
       // certificate only from the hosts in its SANs.
-      onBootstrapNeeded: () =>
-        listeners.serveClientsWhileStarting(startingMemberHandler('bootstrap', permitBootstrap)),
+      onBootstrapNeeded: () => {
+        const check = new BackupCheck(this.#listening);
+        attempt.stack.push(() => check[Symbol.dispose]());
+        listeners.serveClientsWhileStarting(bootstrapHandler(check, permit, logger));
+      },
     });
     attempt.throwIfFailed();
     const planned = await this.#firstStart.plan();

@@ -1,11 +1,13 @@
 /** `etcdutl-ts bootstrap`: the one-time permission for empty members to create a cluster. */
 import { messageOf } from '../../base/error-text.ts';
+import { CommandError } from '../../cli/cobra/flag.ts';
 import { hintOnError } from '../../member/config/errors.ts';
 import { parseMemberUrl } from '../../member/config/member-url.ts';
 import { urlsHint } from '../../member/config/value-hints.ts';
 import { PeerAgents } from '../../server/client/peer-agents.ts';
 import { requestPeer } from '../../server/client/peer-request.ts';
 import { EXTENSION_PREFIX } from '../../server/peer/rpc/extension-rpc-client.ts';
+import { CONFIRM_EMPTY_HEADER } from '../../server/peer/serve/starting-member.ts';
 import { CLIENT_FLAGS, clientOptions } from './client-flags.ts';
 import { type Command, type CommandCall, exactly } from './command.ts';
 
@@ -15,7 +17,15 @@ export const bootstrapCommand: Command = {
   name: 'bootstrap',
   takes: ' --endpoints {client URL of any member} [flags]',
   about: 'Let members that all wait without data create a cluster, and wait until it serves',
-  flags: CLIENT_FLAGS,
+  flags: [
+    ...CLIENT_FLAGS,
+    {
+      name: 'confirm-empty',
+      type: 'bool',
+      about:
+        "Create an empty cluster even if the members' --backup-url holds keys, or cannot be listed",
+    },
+  ],
   commands: [],
   validateArgs: exactly(0),
   run,
@@ -29,11 +39,13 @@ async function run(call: CommandCall): Promise<void> {
   const url = endpoint.includes('://') ? endpoint : `${tls ? 'https' : 'http'}://${endpoint}`;
   const peerURL = hintOnError(urlsHint(url), () => parseMemberUrl(url).text);
   const agents = new PeerAgents(tls);
+  const headers = call.flags.isSet('confirm-empty') ? { [CONFIRM_EMPTY_HEADER]: 'true' } : {};
+  /** Resolves to the status, or to the reason why there is none, or why the member objects. */
   const statusOf = (method: 'GET' | 'POST', path: string): Promise<number | string> =>
-    requestPeer({ peerURL, method, path, timeoutMs }, agents).then(
-      ({ status }) => status,
-      messageOf,
-    );
+    requestPeer({ peerURL, method, path, headers, timeoutMs }, agents).then(({ status, body }) => {
+      if (status === 409) throw new CommandError(body.toString());
+      return status === 424 ? body.toString() : status;
+    }, messageOf);
   for (let logged: unknown; ; await ports.pause(RETRY_MS)) {
     const status = await statusOf('GET', '/version');
     if (status === 200) return print(`${peerURL} serves clients.\n`);

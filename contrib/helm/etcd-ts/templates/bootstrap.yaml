@@ -46,6 +46,9 @@ spec:
         - etcdutl
         - bootstrap
         - --endpoints={{ include "etcd-ts.scheme" $ }}://{{ include "etcd-ts.host" (list $ 0) }}:2379
+        {{- if $.Values.confirmEmpty }}
+        - --confirm-empty
+        {{- end }}
         {{- if $hasTls }}
         - --cacert=/etc/etcd/tls/ca.crt
         - --cert=/etc/etcd/tls/tls.crt

@@ -17,6 +17,9 @@ import { openStore } from '../stores/open-store.ts';
 import { backupSeries } from './backup-series.ts';
 import { RestoreWindow } from './restore-window.ts';
 
+export { checkBootstrap, unlisted } from '../bootstrap-check.ts';
+export { openStore };
+
 interface Dependencies {
   /** The entries that the WAL held at the start. */
   readonly walEntries: readonly Entry[];
