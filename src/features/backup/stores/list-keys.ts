@@ -30,7 +30,8 @@ export async function listKeys(
   const byMarker: ReadPage = async (Marker) => {
     const page = await client.send(new ListObjectsCommand({ ...request, Marker }));
     const last = [page.Contents?.at(-1)?.Key ?? '', page.CommonPrefixes?.at(-1)?.Prefix ?? ''];
-    return [page, page.IsTruncated ? page.NextMarker || last.sort()[1] : undefined];
+    const { NextMarker = '', IsTruncated = false } = page;
+    return [page, IsTruncated ? NextMarker || last.sort()[1] : undefined];
   };
   const keys = (await readPages(byToken)) ?? (await readPages(byMarker));
   if (keys !== undefined) return keys;
@@ -46,11 +47,11 @@ async function readPages(read: ReadPage): Promise<string[] | undefined> {
   const [keys, cursors] = [new Set<string>(), new Set<string>()];
   let cursor: string | undefined;
   for (let idlePages = 0; idlePages < IDLE_PAGES_MAX;) {
-    const [page, next] = await read(cursor);
+    const [page, next = ''] = await read(cursor);
     const known = keys.size;
     for (const { Key = '' } of page.Contents ?? []) keys.add(Key);
     for (const { Prefix = '' } of page.CommonPrefixes ?? []) keys.add(Prefix);
-    if (!next) return page.IsTruncated ? undefined : [...keys];
+    if (next === '') return page.IsTruncated === true ? undefined : [...keys];
     // Some servers echo the token on the last page.
     if (cursors.has(next)) return page.IsTruncated === false ? [...keys] : undefined;
     cursors.add((cursor = next));
