@@ -8,7 +8,12 @@ export { LOG_COMMANDS_MAX, type LogDone, type LogLimits, type LogWriter } from '
 export type { BlockSource } from './segment-blocks.ts';
 export { SEGMENT_BYTES } from './segment-header.ts';
 export { walExists } from './segment-name.ts';
-export { decodeSnapshotFile, encodeSnapshotFile, SnapshotFiles } from './snapshot-files.ts';
+export {
+  decodeSnapshotFile,
+  encodeSnapshotFile,
+  restoredSnapshot,
+  SnapshotFiles,
+} from './snapshot-files.ts';
 export { startSnapshot } from './start-snapshot.ts';
 export { StoredLog, type StoredLogSource } from './stored-log.ts';
 export { validSnapshots } from './valid-snapshots.ts';

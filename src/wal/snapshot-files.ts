@@ -132,6 +132,19 @@ function indexOf(name: string): number {
   return Number.parseInt(SNAPSHOT_NAME.exec(name)?.[1] ?? '', 16);
 }
 
+/**
+ * The snapshot file that a restore has left in `directory`, until it is purged. It is in term 1, which has only the
+ * entries that add the initial members.
+ */
+export function restoredSnapshot(
+  files: FileSystem,
+  directory: string,
+): { readonly path: string; readonly index: number } | undefined {
+  const isRestored = (name: string) => name.startsWith(hex16(1)) && SNAPSHOT_NAME.test(name);
+  const name = files.list(directory).findLast(isRestored);
+  return name === undefined ? undefined : { path: `${directory}/${name}`, index: indexOf(name) };
+}
+
 export function encodeSnapshotFile(snapshot: Snapshot): Uint8Array {
   const data = Snapshot.encode(snapshot);
   return SnapshotFile.encode({ crc: crc32c(data), data });

@@ -171,7 +171,10 @@ export function fileSystemSuite(name: string, make: () => FileSystemUnderTest): 
 
   check('stat -> kind and size', (files, directory) => {
     writeFile(files, `${directory}/a`, [1, 2, 3]);
-    assert.deepEqual(files.stat(`${directory}/a`), { isDirectory: false, sizeBytes: 3 });
+    assert.partialDeepStrictEqual(files.stat(`${directory}/a`), {
+      isDirectory: false,
+      sizeBytes: 3,
+    });
     assert.equal(files.stat(directory)?.isDirectory, true);
     assert.equal(files.stat(`${directory}/a/below`), undefined);
   });

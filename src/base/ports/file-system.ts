@@ -55,6 +55,8 @@ export interface FileHandle {
 export interface FileStat {
   readonly isDirectory: boolean;
   readonly sizeBytes: number;
+  /** The wall-clock time of the last write, if it is known. A copy may not keep it. */
+  readonly modifiedMs?: number;
 }
 
 /** `create` fails when the file exists; `write` opens an existing file for reading and writing. */

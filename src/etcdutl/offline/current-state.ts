@@ -15,7 +15,7 @@ import type { StoppedPorts } from './ports.ts';
 import { readOnlyPorts } from './read-only.ts';
 
 const ignore = (): void => undefined;
-const SILENT: Logger = {
+export const SILENT: Logger = {
   debug: ignore,
   info: ignore,
   warn: ignore,

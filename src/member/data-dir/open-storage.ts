@@ -33,6 +33,7 @@ import {
 } from '../../wal/index.ts';
 import { parseConfState } from '../apply/conf-state-json.ts';
 import { ServerError } from '../cluster/server-error.ts';
+import { storedMembership } from '../cluster/stored-membership.ts';
 import type { KeptStates, StagedState, StageState } from '../state-transfer/ports.ts';
 import { ReceivedSnapshots } from '../state-transfer/received-snapshots.ts';
 import type { OpenSnapshotReader } from '../state-transfer/snapshot-reader.ts';
@@ -44,10 +45,16 @@ import { type LeftoverFiles, setAsideNewerFiles } from './newer-files.ts';
 import { loadPendingV2Rows } from './pending-v2-import.ts';
 import { type OpenState, type RecoverStatePorts, recoverState } from './recover-state.ts';
 import { updateStub } from './sidecar-stub.ts';
-import { adviseOnMixedFiles, unfitDatabase, withRestoreAdvice } from './start-advice.ts';
+import { advise, hasOtherWal, unfitDatabase, withRestoreAdvice } from './start-advice.ts';
 import { type TakeOverOptions, type TakeOverPorts, takeOver } from './take-over.ts';
 import { checkNotUnfinished } from './unfinished-directory.ts';
-import { checkHistory, checkWalCoversBackend, walIdentity } from './wal-checks.ts';
+import {
+  checkHistory,
+  checkWalCoversBackend,
+  WalMismatchError,
+  walIdentity,
+} from './wal-checks.ts';
+import { checkWalOwner } from './wal-owner.ts';
 
 export interface StorageOptions {
   readonly dataDir: string;
@@ -125,7 +132,7 @@ export async function openStorage(
   try {
     return await openOrCreate(options, ports);
   } catch (error) {
-    adviseOnMixedFiles(error, options);
+    advise(error, options, ports.files);
     throw error;
   }
 }
@@ -153,6 +160,7 @@ async function openOrCreate(options: StorageOptions, ports: StoragePorts): Promi
     const needsWal = !walExists(files, walDirectory);
     if (needsWal) {
       checkNoDataWithoutWal({ folder: kvDirectory, meta: found }, etcdDb, walDirectory);
+      if (hasOtherWal(memberDir, walDirectory, files)) throw missingWal(memberDir, walDirectory);
       const metadata = metadataOf(await options.identity());
       createWal({ ...segments, files, directory: walDirectory, metadata });
     }
@@ -172,6 +180,13 @@ async function openOrCreate(options: StorageOptions, ports: StoragePorts): Promi
     const { meta } = state;
     backend = state.backend;
     const log = readLog(where, { snapshot, meta, etcdDb, choice }, ports);
+    const read = { ...log.opened, directory: walDirectory, snapshot };
+    const database = {
+      memberDirectory: memberDir,
+      index: meta.consistentIndex,
+      isUntouched: false,
+    };
+    checkWalOwner(read, { ...database, membership: await storedMembership(backend) }, files);
     const last = log.snapshotId.index + log.opened.entries.length;
     const kept = keepOrSetAsideDatabase({ etcdDb, choice }, { memberDir, walEnd: last }, ports);
     await removeObsolete(kept, { snapshotDirectory, received }, files);
@@ -339,7 +354,8 @@ function checkNoDataWithoutWal(
 
 export function missingWal(holder: string, walDirectory: string): ServerError {
   const advice = 'if the WAL is stored elsewhere, set --wal-dir';
-  return startupError(`${holder} has data, but there is no WAL in ${walDirectory}: ${advice}`);
+  const text = `${holder} has data, but there is no WAL in ${walDirectory}: ${advice}`;
+  return new WalMismatchError('SERVER_START_REFUSED', text);
 }
 
 function metadataOf({ member, cluster }: StorageIdentity): Uint8Array {
@@ -366,7 +382,7 @@ export function newestSnapshot(
   return startSnapshot(wal, recorded, snapshotFiles.loadNewest(recorded));
 }
 
-interface ReadLog {
+interface OpenedLog {
   readonly snapshotId: SnapshotId;
   readonly opened: ReturnType<typeof openWal>;
 }
@@ -375,7 +391,7 @@ function readLog(
   where: { directory: string; segmentBytes?: number; isJustCreated: boolean },
   found: Database & { readonly snapshot: Snapshot | undefined; readonly meta: BackendMeta },
   { files, logger }: StoragePorts,
-): ReadLog {
+): OpenedLog {
   const { consistentIndex } = found.meta;
   const { index, term } = found.snapshot?.metadata ?? { index: 0, term: 0 };
   const snapshotId = { index, term };
@@ -393,8 +409,9 @@ function readLog(
     return { snapshotId, opened };
   } catch (error) {
     if (found.choice?.kind === 'unreadable') throw found.choice.error;
-    if (found.etcdDb === undefined) throw error;
-    throw withRestoreAdvice(error, { member: found.etcdDb.memberDirectory, wal: where.directory });
+    const member = found.etcdDb?.memberDirectory;
+    if (member === undefined || hasOtherWal(member, where.directory, files)) throw error;
+    throw withRestoreAdvice(error, { member, wal: where.directory });
   }
 }
 

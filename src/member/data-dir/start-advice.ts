@@ -1,8 +1,11 @@
 /** Adds remedies for the operator to startup errors that are caused by inconsistent files. */
+import { equalBytes } from '../../base/bytes.ts';
 import { BackendError } from '../../base/ports/backend.ts';
-import { WalError } from '../../wal/index.ts';
+import type { FileSystem } from '../../base/ports/file-system.ts';
+import { WalError, walExists } from '../../wal/index.ts';
 import { ServerError } from '../cluster/server-error.ts';
-import { StateAheadError } from './wal-checks.ts';
+import { freePath } from './free-path.ts';
+import { StateAheadError, WalMismatchError } from './wal-checks.ts';
 
 /** etcd's error for a database that is older than the newest raft snapshot. */
 export const SNAPSHOT_FILE_MISSING =
@@ -38,6 +41,53 @@ export function unfitDatabase(
     `move the file away and start again: ${moveCommand(database, 'unfit')}. ` +
     'To use the data in the file instead, restore it with etcdutl-ts snapshot restore --skip-hash-check --bump-revision 1000000000 --mark-compacted';
   return new ServerError('SERVER_START_REFUSED', text);
+}
+
+/** Whether `member/wal` has a WAL that is not the one in `walDirectory`, nor a copy of it. */
+export function hasOtherWal(
+  memberDirectory: string,
+  walDirectory: string,
+  files: FileSystem,
+): boolean {
+  const inner = `${memberDirectory}/wal`;
+  if (inner === walDirectory || !walExists(files, inner)) return false;
+  const differs = (name: string): boolean =>
+    files.stat(`${walDirectory}/${name}`) === undefined ||
+    !equalBytes(files.readFile(`${inner}/${name}`), files.readFile(`${walDirectory}/${name}`));
+  return files.list(inner).some((name) => name.endsWith('.wal') && differs(name));
+}
+
+/** Adds the remedy to an error of a start, or of its dry run. */
+export function advise(
+  error: unknown,
+  options: { readonly dataDir: string; readonly walDir: string | undefined },
+  files: FileSystem,
+): void {
+  const member = `${options.dataDir}/member`;
+  const inner = `${member}/wal`;
+  const { walDir = inner } = options;
+  const mismatch =
+    error instanceof Error && [error, error.cause].some((one) => one instanceof WalMismatchError);
+  if (mismatch && hasOtherWal(member, walDir, files)) {
+    const move = (from: string, to: string) => `mv ${shellWord(from)} ${shellWord(to)}`;
+    const clear =
+      files.stat(walDir) === undefined
+        ? ''
+        : `${move(walDir, freePath(files, `${walDir}.old`))} && `;
+    error.message += `. There is another WAL in ${inner}`;
+    const hint =
+      `A restore or a start without --wal-dir has written ${inner}. To use that WAL, start without --wal-dir, ` +
+      `or run ${clear}${move(inner, walDir)}. Only if it is an outdated copy, move it out of ${member} instead`;
+    Object.assign(error, { hint });
+    return;
+  }
+  if (mismatch) {
+    const hint =
+      'If this database was restored or last run with another --wal-dir, set that one. If its WAL is lost, ' +
+      'move the data directory and the WAL away, and replace this member or restore a snapshot';
+    Object.assign(error, { hint });
+  }
+  adviseOnMixedFiles(error, options);
 }
 
 /** Appends a remedy to `error.message` if a mix of older and newer files can cause that error. */

@@ -38,7 +38,13 @@ import { learnersIn, logPromotions } from './promotions.ts';
 import { type OpenState, replaceBackend } from './recover-state.ts';
 import { SNAPSHOT_FILE_MISSING } from './start-advice.ts';
 import { clusterFactsIn, votersPeers } from './take-over-peers.ts';
-import { checkWalCoversBackend, walIdentity } from './wal-checks.ts';
+import {
+  checkHistory,
+  checkWalCoversBackend,
+  WalMismatchError,
+  walIdentity,
+} from './wal-checks.ts';
+import { checkWalOwner, type ReadLog } from './wal-owner.ts';
 
 export interface TakeOverOptions {
   readonly etcdDb: EtcdDbFiles;
@@ -123,10 +129,15 @@ export function checkTakeOver(
   const begins = options.snapshot?.metadata.index ?? 0;
   if (etcdDb === undefined) checkWalCoversBackend(0, { begins, last: begins });
   const found = etcdDb && newestSnapshot(etcdDb, begins, ports.files);
-  if (found === undefined) return undefined;
+  if (etcdDb === undefined || found === undefined) return undefined;
   const { path, state } = found;
   try {
-    const { local, membership, latest } = replayWalTo(state.facts.index, state, options, ports);
+    const { local, membership, latest } = replayWalTo(
+      state.facts.index,
+      state,
+      { ...options, etcdDb },
+      ports,
+    );
     return {
       path,
       local,
@@ -154,7 +165,7 @@ function newestSnapshot(
   const path = etcdDb.snapshotAt(snapshotIndex);
   if (path !== undefined) return openReceivedSnapshot(path, snapshotIndex, files);
   const text = `${database} ends with entry ${index}, but the WAL starts after entry ${snapshotIndex}`;
-  throw startupError(`${text}: ${SNAPSHOT_FILE_MISSING}`);
+  throw new WalMismatchError('SERVER_START_REFUSED', `${text}: ${SNAPSHOT_FILE_MISSING}`);
 }
 
 function openReceivedSnapshot(
@@ -182,7 +193,7 @@ interface Replayed extends Pick<MembershipReplay, 'place' | 'membership'> {
 function replayWalTo(
   index: LogIndex,
   state: OpenedSnapshot,
-  { walDirectory, snapshot, maxLearners, ...v2Options }: Omit<TakeOverOptions, 'etcdDb'>,
+  { etcdDb, walDirectory, snapshot, maxLearners, ...v2Options }: TakeOverOptions,
   { files, logger }: Pick<TakeOverPorts, 'files' | 'logger'>,
 ): Replayed & { readonly local: MemberId; readonly latest: Membership } {
   checkStorageVersion(state.facts.storageVersion);
@@ -191,6 +202,7 @@ function replayWalTo(
   const { index: begins, term } = snapshot?.metadata ?? { index: 0, term: 0 };
   const log = readWal({ files, directory: walDirectory, start: { index: begins, term } });
   checkWalCoversBackend(index, { begins, last: begins + log.entries.length });
+  checkOwnWal({ ...log, directory: walDirectory, snapshot }, state, etcdDb, files);
   const { nodeID: local, clusterID: cluster } = walIdentity(log.metadata);
   const tree = v2Options.enableV2 === true ? new EtcdV2Store() : undefined;
   const hasNoFile = snapshot !== undefined && snapshot.data === undefined;
@@ -218,6 +230,20 @@ function replayWalTo(
   logPromotions(replay, state.file, { atSnapshot, membership, promoted }, logger);
   const version = membership.version ?? storedClusterVersion(state);
   return { local, place, membership: { ...membership, version }, tree, latest: replay.membership };
+}
+
+function checkOwnWal(
+  log: ReadLog,
+  state: OpenedSnapshot,
+  { memberDirectory, isUntouchedCopy: isUntouched }: EtcdDbFiles,
+  files: FileSystem,
+): void {
+  const { index, term = 0 } = state.facts;
+  const membership = membershipIn(state.file);
+  checkWalOwner(log, { memberDirectory, index, membership, isUntouched }, files);
+  // etcd 3.4 does not update the term that a later release has stored.
+  if (!isTooOld(membership.version, false))
+    checkHistory({ consistentIndex: index, term }, log.entries);
 }
 
 /**

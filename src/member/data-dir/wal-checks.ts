@@ -4,10 +4,13 @@ import type { BackendMeta } from '../../mvcc/index.ts';
 import { type Entry, WalMetadata, WireError } from '../../pb/index.ts';
 import { ServerError } from '../cluster/server-error.ts';
 
+/** The database does not go with this WAL. It may go with one in another directory. */
+export class WalMismatchError extends ServerError {}
+
 /**
  * The backend has applied entries that the WAL lacks. It is intact, but no member can start on it.
  */
-export class StateAheadError extends ServerError {}
+export class StateAheadError extends WalMismatchError {}
 
 /**
  * Decodes the member and cluster ID from the metadata record of a WAL segment. Throws
@@ -59,5 +62,5 @@ export function checkHistory(
 }
 
 function startupError(message: string): ServerError {
-  return new ServerError('SERVER_START_REFUSED', message);
+  return new WalMismatchError('SERVER_START_REFUSED', message);
 }

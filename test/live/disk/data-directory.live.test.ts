@@ -24,7 +24,9 @@ import {
   MemberProcess,
   realTool,
   run,
+  temporaryFolder,
 } from '../../support/processes.ts';
+import { ctl, utl } from '../../support/self-healing.ts';
 import { until } from '../../support/until.ts';
 
 const ETCDUTL_TS = join(ETCD_TS, '..', 'etcdutl-ts.js');
@@ -286,4 +288,40 @@ describe('the survivor of a cluster of two', () => {
       await put(survivor, 'after', 1);
     });
   }
+});
+
+describe('a start that the data contradicts', { skip }, () => {
+  /** Checks that the dry run and the start both fail with `cause`, and runs the command in the hint. */
+  async function refusedThenRemedied(member: MemberProcess, cause: RegExp, ...flags: string[]) {
+    assert.match(await member.dryRun(...flags), new RegExp(`^error +data: .*${cause.source}`, 'm'));
+    member.spawn(...flags);
+    assert.equal(await member.exited, 1);
+    assert.match(member.log, cause);
+    const [, remedy = 'false'] = /run (mv .*?)[.,] /.exec(member.log) ?? [];
+    assert.equal((await run('sh', ['-c', remedy])).code, 0);
+  }
+
+  it('STORAGE-I20: a restore without --wal-dir -> the old WAL is not applied, before or after a start without the flag', async (t) => {
+    const folder = temporaryFolder();
+    const member = await started(t, { folder, flags: [`--wal-dir=${folder}/wal`] });
+    await ctl(member, 'put', 'k', 'saved');
+    await ctl(member, 'snapshot', 'save', `${folder}/saved.db`);
+    await put(member, 'lost', 10);
+    await member.stop();
+    rmSync(member.dataDir, { recursive: true });
+    const urls = [
+      `--initial-cluster=default=${member.peerUrl}`,
+      `--initial-advertise-peer-urls=${member.peerUrl}`,
+    ];
+    await utl('snapshot', 'restore', `${folder}/saved.db`, `--data-dir=${member.dataDir}`, ...urls);
+    const cause = /from before the restore .* another WAL in \S+\/member\/wal/;
+    assert.match(await member.dryRun(), cause);
+    member.spawn();
+    assert.equal(await member.exited, 1);
+    await member.restart('--wal-dir=');
+    await member.stop();
+    await refusedThenRemedied(member, cause);
+    await member.restart();
+    assert.equal(await ctl(member, 'get', '--prefix', ''), 'k\nsaved\n');
+  });
 });

@@ -14,6 +14,7 @@ import { provenCommit } from '../../../member/data-dir/force-new-cluster.ts';
 import { confStateOf } from '../../../member/data-dir/open-storage.ts';
 import { V2_MARKER_KEY } from '../../../member/data-dir/v2-backup-guard.ts';
 import { walIdentity } from '../../../member/data-dir/wal-checks.ts';
+import { BACKUP_PLACEHOLDER } from '../../../member/data-dir/wal-owner.ts';
 import type { DatabaseSource } from '../../../member/state-transfer/backend-source.ts';
 import {
   type DatabaseEdits,
@@ -102,7 +103,7 @@ function placeholderMember(wallMs: number): ClusterMember {
     id: (BigInt.asUintN(40, BigInt(wallMs)) << 8n) + 1n,
     peerURLs: ['http://use-flag--force-new-cluster:2080'],
     isLearner: false,
-    name: 'etcdctl-v2-backup',
+    name: BACKUP_PLACEHOLDER,
     clientURLs: [],
   };
 }

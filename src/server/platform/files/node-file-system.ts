@@ -86,7 +86,7 @@ export class NodeFileSystem implements FileSystem {
   stat(filePath: string): FileStat | undefined {
     try {
       const found = attempt('stat', filePath, () => fs.statSync(filePath));
-      return { isDirectory: found.isDirectory(), sizeBytes: found.size };
+      return { isDirectory: found.isDirectory(), sizeBytes: found.size, modifiedMs: found.mtimeMs };
     } catch (error) {
       if (error instanceof FileError && error.code === 'FILE_NOT_FOUND') return undefined;
       throw error;

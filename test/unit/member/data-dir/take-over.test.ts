@@ -103,6 +103,16 @@ describe('in-place migration of an etcd data directory', () => {
     }
   });
 
+  it("STORAGE-I20: the database has another cluster's members, or another term at its last entry -> rejected", async () => {
+    const other = withMember({ '5': '{"id":5,"peerURLs":["http://other:1"],"name":"other"}' });
+    await assertRefused(await etcdLeft({ database: other }), /has only other members/);
+    const later = (content: Content): Content => ({
+      ...content,
+      meta: { ...content['meta'], term: '\0\0\0\0\0\0\0\x09' },
+    });
+    await assertRefused(await etcdLeft({ database: later }), /of term 9, but that entry has term/);
+  });
+
   it('STORAGE-I12: member/kv has all data of the database -> it is used, and the database is removed', async () => {
     const left = await etcdLeft();
     const database = left.disks.files.readFile(DATABASE);
