@@ -8,18 +8,20 @@ import { InUseError } from '../../etcdutl/offline/errors.ts';
 import { openOwn } from '../../etcdutl/offline/export/migrate-own.ts';
 import { dataDirPaths, layoutOf } from '../../etcdutl/offline/open-data-dir.ts';
 import { readOnlyPorts } from '../../etcdutl/offline/read-only.ts';
+import { readStoppedLog } from '../../etcdutl/offline/stopped-log.ts';
 import type { ClusterFacts } from '../../member/cluster/apply-differences.ts';
 import { ServerError } from '../../member/cluster/server-error.ts';
 import type { Membership } from '../../member/cluster/stored-membership.ts';
 import type { Config } from '../../member/config/config.ts';
 import { EtcdDbFiles } from '../../member/data-dir/etcd-db-files.ts';
 import { missingWal, newestSnapshot } from '../../member/data-dir/open-storage.ts';
+import { checkNotSeparate } from '../../member/data-dir/separate-cluster.ts';
 import { advise, hasOtherWal } from '../../member/data-dir/start-advice.ts';
 import { checkTakeOver } from '../../member/data-dir/take-over.ts';
 import { clusterFactsIn } from '../../member/data-dir/take-over-peers.ts';
 import { checkNotUnfinished } from '../../member/data-dir/unfinished-directory.ts';
 import { linuxFileLocks } from '../../server/platform/files/linux-file-locks.ts';
-import { walExists } from '../../wal/index.ts';
+import { WalError, walExists } from '../../wal/index.ts';
 import { warnOfAlarms } from '../start/preconditions.ts';
 import { walDirectory as walDirectoryOf } from '../start/storage.ts';
 import { checkDiskSpace, checkMemory, checkQuota } from './check-resources.ts';
@@ -68,6 +70,7 @@ export async function checkData(
     advise(error, { dataDir: resolve(config.dataDir), walDir: paths.walDirectory }, files);
     throw error;
   });
+  if (hasWal) await readConsistently(() => checkLog(config, files, report));
   // A start that fails in an existing `member` directory leaves an empty backend there.
   if (hasBackend) return hasWal ? undefined : 'empty';
   if (found === undefined) {
@@ -118,5 +121,19 @@ async function checkBackend(config: Config, report: Report): Promise<boolean> {
     if (error instanceof ServerError) throw error;
     report.warn(`data: not checked: ${messageOf(error)}`);
     return error instanceof InUseError;
+  }
+}
+
+function checkLog(config: Config, files: ReadOnlyFiles, { logger }: Report): void {
+  const paths = dataDirPaths(resolve(config.dataDir), walDirectoryOf(config));
+  try {
+    checkNotSeparate(
+      config,
+      { ...readStoppedLog(paths, files), directory: paths.wal },
+      { files, logger },
+    );
+  } catch (error) {
+    // The other checks report a corrupt WAL, or say that they could not read it.
+    if (!(error instanceof WalError)) throw error;
   }
 }

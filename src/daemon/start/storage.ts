@@ -11,6 +11,7 @@ import { urlTexts } from '../../member/config/member-url.ts';
 import { bootstrap } from '../../member/data-dir/bootstrap.ts';
 import { forceNewCluster } from '../../member/data-dir/force-new-cluster.ts';
 import { type OpenedStorage, openStorage } from '../../member/data-dir/open-storage.ts';
+import { checkNotSeparate } from '../../member/data-dir/separate-cluster.ts';
 import { BackendMeters } from '../../member/meters/disk-meters.ts';
 import type { Entry } from '../../pb/index.ts';
 import { importJobs } from '../../server/disk-backend/jobs/import-job.ts';
@@ -109,6 +110,7 @@ function openFiles(
       ...config,
       dataDir: resolve(config.dataDir),
       walDir: config.walDir === '' ? undefined : walDirectory(config),
+      checkLog: (log) => checkNotSeparate(config, log, { files, logger }),
       identity: () => bootstrapPlan(),
       checkNewVoter: takeOverCheck(config, new HttpRemoteCluster(dialTls)),
     },

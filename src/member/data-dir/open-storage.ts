@@ -54,7 +54,7 @@ import {
   WalMismatchError,
   walIdentity,
 } from './wal-checks.ts';
-import { checkWalOwner } from './wal-owner.ts';
+import { checkWalOwner, type ReadLog } from './wal-owner.ts';
 
 export interface StorageOptions {
   readonly dataDir: string;
@@ -69,6 +69,8 @@ export interface StorageOptions {
   /** Whether to keep that data, for import into the replicated v2 store. */
   readonly enableV2?: boolean;
   readonly checkNewVoter?: TakeOverOptions['checkNewVoter'];
+  /** Throws if the member must not start with this WAL. */
+  readonly checkLog?: (log: ReadLog) => void;
   /** Provides the IDs of a new member. Not called if a WAL exists. A rejection fails the start. */
   identity(): Promise<StorageIdentity>;
 }
@@ -187,6 +189,7 @@ async function openOrCreate(options: StorageOptions, ports: StoragePorts): Promi
       isUntouched: false,
     };
     checkWalOwner(read, { ...database, membership: await storedMembership(backend) }, files);
+    options.checkLog?.(read);
     const last = log.snapshotId.index + log.opened.entries.length;
     const kept = keepOrSetAsideDatabase({ etcdDb, choice }, { memberDir, walEnd: last }, ports);
     await removeObsolete(kept, { snapshotDirectory, received }, files);

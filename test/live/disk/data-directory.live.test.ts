@@ -19,6 +19,7 @@ import {
   ETCD_TS,
   etcdctls,
   etcdLine,
+  freePort,
   liveSkipReason,
   type MemberOptions,
   MemberProcess,
@@ -323,5 +324,26 @@ describe('a start that the data contradicts', { skip }, () => {
     await refusedThenRemedied(member, cause);
     await member.restart();
     assert.equal(await ctl(member, 'get', '--prefix', ''), 'k\nsaved\n');
+  });
+
+  it("STORAGE-I21: members that have each started alone get the cluster's flags -> they form it only after the remedy", async (t) => {
+    const members = await Promise.all(['a', 'b'].map((name) => started(t, { name })));
+    const urls = [await freePort(), await freePort()].map((port) => `http://127.0.0.1:${port}`);
+    const flagsOf = (at: number) => [
+      `--initial-cluster=a=${urls[0]},b=${urls[1]}`,
+      `--initial-advertise-peer-urls=${urls[at]}`,
+      `--listen-peer-urls=${urls[at]}`,
+    ];
+    const cause = /separate cluster of one member/;
+    await Promise.all(
+      members.map(async (member, at) => {
+        assert.match(await member.dryRun(...flagsOf(at)), cause, 'while it runs');
+        await member.kill();
+        await refusedThenRemedied(member, cause, ...flagsOf(at));
+      }),
+    );
+    await Promise.all(members.map((member, at) => member.restart(...flagsOf(at))));
+    for (const member of members)
+      assert.match(await ctl(member, 'member', 'list'), /^(.*, started, .*\n){2}$/);
   });
 });
