@@ -40,11 +40,9 @@ export async function checkNewMember(
   const decision = await firstStart.judge(PEER_TIMEOUT_MS);
   if (decision.kind === 'refuse') throw decision.error;
   if (decision.kind === 'join') return decision.plan?.others ?? decision.cluster.members;
-  if (decision.kind === 'wait') reportWait(decision, hintOf(decision, ports.disks), report);
-  if (decision.kind === 'wait' && decision.remedy?.kind === 'bootstrap') {
-    using check = new BackupCheck(prepared);
-    const objection = await check.objection();
-    if (objection) report[objection.isFinal ? 'error' : 'warn'](`new member: ${objection.reason}`);
+  if (decision.kind === 'wait') {
+    reportWait(decision, hintOf(decision, ports.disks), report);
+    await checkBackup(decision, prepared, report);
   }
   if (decision.kind === 'replace')
     report.warn(
@@ -61,6 +59,13 @@ function reportWait({ reason, remedy }: Wait, hint: string | undefined, report: 
     report.skip(
       `new member: whether it has run before; it waits until its peers show that (${reason})`,
     );
+}
+
+async function checkBackup({ remedy }: Wait, prepared: Prepared, report: Report): Promise<void> {
+  if (remedy?.kind !== 'bootstrap') return;
+  using check = new BackupCheck(prepared);
+  const objection = await check.objection();
+  if (objection) report[objection.isFinal ? 'error' : 'warn'](`new member: ${objection.reason}`);
 }
 
 function checkDiscovery(discovery: DiscoveryConfig, disks: LocalDisks, report: Report): [] {

@@ -140,7 +140,7 @@ export async function openStorage(
 }
 
 async function openOrCreate(options: StorageOptions, ports: StoragePorts): Promise<OpenedStorage> {
-  const { files, logger, yieldTurn } = ports;
+  const { files, logger } = ports;
   const memberDir = `${options.dataDir}/member`;
   const snapshotDirectory = `${memberDir}/snap`;
   const walDirectory = options.walDir ?? `${memberDir}/wal`;
@@ -161,8 +161,7 @@ async function openOrCreate(options: StorageOptions, ports: StoragePorts): Promi
       options.segmentBytes === undefined ? {} : { segmentBytes: options.segmentBytes };
     const needsWal = !walExists(files, walDirectory);
     if (needsWal) {
-      checkNoDataWithoutWal({ folder: kvDirectory, meta: found }, etcdDb, walDirectory);
-      if (hasOtherWal(memberDir, walDirectory, files)) throw missingWal(memberDir, walDirectory);
+      checkNoDataWithoutWal(found, etcdDb, paths, files);
       const metadata = metadataOf(await options.identity());
       createWal({ ...segments, files, directory: walDirectory, metadata });
     }
@@ -177,19 +176,11 @@ async function openOrCreate(options: StorageOptions, ports: StoragePorts): Promi
     };
     const choice = etcdDb === undefined ? undefined : chooseDatabase(current, etcdDb, wal);
     const resolveOptions = { ...options, etcdDb, choice, walDirectory, snapshot };
-    const resolvePorts = { files, logger, yieldTurn, received, stage };
-    const state = await resolveBackend(current, resolveOptions, resolvePorts);
+    const state = await resolveBackend(current, resolveOptions, { ...ports, received, stage });
     const { meta } = state;
     backend = state.backend;
     const log = readLog(where, { snapshot, meta, etcdDb, choice }, ports);
-    const read = { ...log.opened, directory: walDirectory, snapshot };
-    const database = {
-      memberDirectory: memberDir,
-      index: meta.consistentIndex,
-      isUntouched: false,
-    };
-    checkWalOwner(read, { ...database, membership: await storedMembership(backend) }, files);
-    options.checkLog?.(read);
+    await checkLog({ ...log.opened, directory: walDirectory, snapshot }, state, options, files);
     const last = log.snapshotId.index + log.opened.entries.length;
     const kept = keepOrSetAsideDatabase({ etcdDb, choice }, { memberDir, walEnd: last }, ports);
     await removeObsolete(kept, { snapshotDirectory, received }, files);
@@ -218,6 +209,18 @@ async function openOrCreate(options: StorageOptions, ports: StoragePorts): Promi
     else await backend.close();
     throw error;
   }
+}
+
+async function checkLog(
+  log: ReadLog,
+  { backend, meta: { consistentIndex: index } }: OpenState,
+  options: StorageOptions,
+  files: FileSystem,
+): Promise<void> {
+  const memberDirectory = `${options.dataDir}/member`;
+  const membership = await storedMembership(backend);
+  checkWalOwner(log, { memberDirectory, index, membership, isUntouched: false }, files);
+  options.checkLog?.(log);
 }
 
 /** etcd may still need the snapshots that it received, so they stay as long as its database, `kept`. */
@@ -346,13 +349,15 @@ function checkEtcdNotRunning({ database }: EtcdDbFiles, { locks }: StoragePorts)
 
 /** Throws if there is data but no WAL. A new WAL would start before the data's consistent index. */
 function checkNoDataWithoutWal(
-  state: { readonly folder: string; readonly meta: BackendMeta },
+  meta: BackendMeta,
   etcdDb: EtcdDbFiles | undefined,
-  walDirectory: string,
+  { memberDir, walDirectory }: Record<'memberDir' | 'walDirectory', string>,
+  files: FileSystem,
 ): void {
-  if (state.meta.consistentIndex > 0) throw missingWal(state.folder, walDirectory);
+  if (meta.consistentIndex > 0) throw missingWal(`${memberDir}/kv`, walDirectory);
   if (etcdDb !== undefined && etcdDb.fingerprint.index > 0)
     throw missingWal(etcdDb.database, walDirectory);
+  if (hasOtherWal(memberDir, walDirectory, files)) throw missingWal(memberDir, walDirectory);
 }
 
 export function missingWal(holder: string, walDirectory: string): ServerError {
