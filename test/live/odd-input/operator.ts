@@ -115,7 +115,8 @@ export class Operator {
     const { cluster } = this.#testbed;
     for (const member of cluster.members)
       await this.#call('KV/Put', { key: 'check' }, undefined, member);
-    await within('HashKV', cluster.equalHash(cluster.members, this.#metadata()));
+    // Longer than the wait for equal hashes, whose failure names them.
+    await within('HashKV', cluster.equalHash(cluster.members, this.#metadata()), 2 * TIMEOUT_MS);
   }
 
   /** Writes where the v2 API keeps its rows, through a member that does not serve that API. */
@@ -218,10 +219,10 @@ export class Operator {
   }
 }
 
-async function within<T>(name: string, work: Promise<T>): Promise<T> {
+async function within<T>(name: string, work: Promise<T>, timeoutMs = TIMEOUT_MS): Promise<T> {
   const done = new AbortController();
-  const late = sleep(TIMEOUT_MS, undefined, { signal: done.signal }).then(() => {
-    throw new TypeError(`no response to ${name} within ${TIMEOUT_MS / 1000} s`);
+  const late = sleep(timeoutMs, undefined, { signal: done.signal }).then(() => {
+    throw new TypeError(`no response to ${name} within ${timeoutMs / 1000} s`);
   });
   return Promise.race([work, late]).finally(() => done.abort());
 }

@@ -1,5 +1,8 @@
 /** One seed: a new cluster, batches of calls, and after each batch the checks and a restart. */
 import assert from 'node:assert/strict';
+import { mkdtempSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { SeededRandom } from '../../sim/seeded-random.ts';
 import { freePort, type MemberProcess } from '../../support/processes.ts';
 import { until } from '../../support/until.ts';
@@ -54,7 +57,9 @@ export async function runSeed(seed: number, rounds: number): Promise<string> {
   } catch (cause) {
     const repeat = `npm run odd-input -- --seed ${seed} --rounds ${rounds} --minutes 0`;
     const last = `The last calls:\n${run.tally.lastCalls()}`;
-    throw new TypeError(`${titleOf(seed)} failed. To repeat it: ${repeat}\n${last}`, { cause });
+    const logs = `The members' logs are in ${run.saveLogs()}`;
+    const text = `${titleOf(seed)} failed. To repeat it: ${repeat}\n${logs}\n${last}`;
+    throw new TypeError(text, { cause });
   } finally {
     await run.dispose();
   }
@@ -129,6 +134,14 @@ class Run {
     }
     await operator.removeMock();
     await this.#check();
+  }
+
+  /** Returns a new directory, which outlasts the test. A seed does not repeat the timing of a failure. */
+  saveLogs(): string {
+    const directory = mkdtempSync(join(tmpdir(), 'odd-input-'));
+    for (const [at, { log }] of this.#testbed.cluster.members.entries())
+      writeFileSync(join(directory, `m${at}.log`), log);
+    return directory;
   }
 
   async dispose(): Promise<void> {
