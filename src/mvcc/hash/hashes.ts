@@ -99,6 +99,8 @@ export class Hashes {
   }
 
   addCompactionHash(hash: LocalHash): void {
+    // In a request, 0 means the current revision. etcd responds with this hash, which covers no row.
+    if (hash.revision === 0) return;
     this.#compactionHashes.push(hash);
     if (this.#compactionHashes.length > COMPACTION_HASHES_MAX) this.#compactionHashes.shift();
   }

@@ -45,6 +45,15 @@ const GONE = 'MVCC_COMPACTED';
 const gone = (count: number): string[] => Array.from({ length: count }, () => GONE);
 const EMPTY = 1084519789;
 
+it('HashKV after a compaction at revision 0 -> revision 0 still means the current one', async () => {
+  const harness = await StoreHarness.open();
+  await compact(harness, 0);
+  harness.put('a', '1');
+  const [current, , second] = await hashes(harness, 2);
+  assert.equal(current, second);
+  await harness.close();
+});
+
 describe("HashKV: matches etcd's values", () => {
   it('an empty store has the same hash as in etcd', async () => {
     const harness = await StoreHarness.open();
