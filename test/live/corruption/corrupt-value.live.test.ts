@@ -68,6 +68,6 @@ it('the console reads a corrupt value -> the member exits', {
   await corruptRows(member.process, () => Promise.resolve());
   await assert.rejects(member.call('History', { key: 'k', revision: 2 }));
   await until('the member exits', () => !member.process.isRunning);
-  assert.match(member.process.log, /a request handler failed.*History.*are corrupt/);
+  assert.match(member.process.log, /the member failed.*rows in 1\.rows.* are corrupt/);
   assert.equal(await member.process.exited, 1);
 });

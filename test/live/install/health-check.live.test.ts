@@ -45,7 +45,12 @@ async function start(t: TestContext, logged: string, more: Record<string, string
 
 describe("the image's health check", { concurrency: true }, () => {
   it('a member that waits for its first quorum -> healthy', async (t) => {
-    const { check } = await start(t, 'waiting for peers', {}, `,absent=${await freeUrl()}`);
+    const { check } = await start(
+      t,
+      'this member has no data; waiting',
+      {},
+      `,absent=${await freeUrl()}`,
+    );
     assert.match(await check(), /^0 .*livez: 200/);
   });
 

@@ -16,6 +16,9 @@ import { TIMEOUT_MS, until } from '../../support/until.ts';
 import type { Listeners, MemberListeners } from './call-kind.ts';
 import type { Listener } from './exchange.ts';
 
+// The setup chooses the threads, and a flag must not shadow a variable.
+delete process.env['ETCD_CONNECTION_THREADS'];
+
 export interface Setup {
   readonly hasThreads: boolean;
   readonly hasTls: boolean;

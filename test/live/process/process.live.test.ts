@@ -427,7 +427,7 @@ describe('process: stop', () => {
       place: { address: '127.0.0.1', command: ['unshare', '--pid', '--fork', '--kill-child'] },
     });
     try {
-      await untilLogged(member, 'waiting for peers');
+      await untilLogged(member, 'this member has no data; waiting');
       const children = `/proc/${member.pid}/task/${member.pid}/children`;
       process.kill(Number(readFileSync(children, 'utf8')), 'SIGTERM');
       assert.equal(await member.exited, 143);
