@@ -13,7 +13,7 @@ import { IGNORED_OPTIONS, OPTION_FLAGS } from './option-names.ts';
 export async function loadOptions(options: FlagOptions): Promise<RunInvocation> {
   try {
     const invocation = await loadConfig({
-      // Connection threads set a V8 flag, and each leaves a descriptor open (`socket-passing.ts`).
+      // Connection threads set a V8 flag, which would apply to the host program too.
       argv: [
         '--connection-threads=0',
         ...Object.entries(options).flatMap(([name, value]) => argumentsOf(name, value)),

@@ -2,7 +2,9 @@
  * Reserves file descriptors for the process's own files. Otherwise clients could exhaust them, and
  * the member would exit when it fails to open its next data file.
  */
+import { closeSync, openSync } from 'node:fs';
 import type { Socket } from 'node:net';
+import { devNull } from 'node:os';
 import type { Clock } from '../../base/ports/clock.ts';
 import type { Logger } from '../../base/ports/logger.ts';
 import { descriptorOf } from '../platform/socket-descriptor.ts';
@@ -20,6 +22,22 @@ export interface FileReservePorts {
   readonly clock: Pick<Clock, 'monotonicMs'>;
 }
 
+function firstReservedFd(limit: number, callers: CallerKind): number {
+  const reserved = Math.min(RESERVED_FILES_MAX, limit / 2);
+  return limit - reserved * (callers === 'peer' ? SHARE_OF_PEERS : 1);
+}
+
+/** Whether the next descriptor is one that clients may use. `limit` is that of open files, if known. */
+export function hasSpareDescriptor(limit = Infinity): boolean {
+  try {
+    const next = openSync(devNull, 'r');
+    closeSync(next);
+    return next < firstReservedFd(limit, 'client');
+  } catch {
+    return false;
+  }
+}
+
 /** Admits or rejects the new connections of one listen address. */
 export class FileReserve {
   readonly #ports: FileReservePorts;
@@ -33,8 +51,7 @@ export class FileReserve {
   constructor(limit: number | undefined, callers: CallerKind, ports: FileReservePorts) {
     this.#ports = ports;
     this.#limit = limit ?? Infinity;
-    const reserved = Math.min(RESERVED_FILES_MAX, this.#limit / 2);
-    this.#firstReservedFd = this.#limit - reserved * (callers === 'peer' ? SHARE_OF_PEERS : 1);
+    this.#firstReservedFd = firstReservedFd(this.#limit, callers);
   }
 
   /** Closes a new connection and returns false if it uses a reserved descriptor. */

@@ -21,7 +21,6 @@ import { realClock, realScheduler } from '../platform/real-ports.ts';
 import { startThread } from '../platform/workers/thread-start.ts';
 import { WorkerScript } from '../platform/workers/worker-script.ts';
 import { PortSocket } from './port-socket.ts';
-import { SocketSender } from './socket-passing.ts';
 import type { ThreadCounts } from './thread-counts.ts';
 import {
   type ConnectionThreadData,
@@ -68,7 +67,6 @@ export class ConnectionThread {
   /** Resolves when the thread is running, or has failed to start. */
   readonly started: Promise<void>;
   readonly #ports: ConnectionThreadPorts;
-  readonly #sender = new SocketSender();
   readonly #connections = new Int32Array(new SharedArrayBuffer(4));
   readonly #relay: RelayServer;
   readonly #held: MemoryBudget;
@@ -92,7 +90,7 @@ export class ConnectionThread {
 
   /** Starts the worker. That fails if the script has changed, or the OS cannot create a thread. */
   constructor(
-    data: Omit<ConnectionThreadData, 'plan' | 'handoff' | 'connections'>,
+    data: Omit<ConnectionThreadData, 'plan' | 'connections'>,
     ports: ConnectionThreadPorts,
   ) {
     this.number = data.number;
@@ -116,16 +114,15 @@ export class ConnectionThread {
     const workerData: ConnectionThreadData = {
       ...data,
       plan: this.#relay.plan,
-      handoff: this.#sender.handoff,
       connections: this.#connections,
     };
     const { promise: exited, resolve: onExit } = Promise.withResolvers<unknown>();
     this.#exited = exited.then((cause) => this.#onExit(cause));
-    const connected = Promise.all([this.#start(workerData, onExit), this.#sender.connected]).then(
+    const running = this.#start(workerData, onExit).then(
       () => this.#run(),
       (error: unknown) => this.#failStart(error),
     );
-    this.started = Promise.race([connected, this.#exited]);
+    this.started = Promise.race([running, this.#exited]);
     setTimeout(() => this.#markLate(), START_WAIT_MS).unref();
   }
 
@@ -139,12 +136,13 @@ export class ConnectionThread {
   }
 
   /**
-   * Takes over an unread connection. `point` is the index of the listen address that accepted it.
+   * Takes over an unread TCP connection. `point` is the index of the listen address that accepted it.
    */
   take(socket: Socket, point: number): void {
     if (this.#phase !== 'running') return void this.#heldSockets.push([socket, point]);
     Atomics.add(this.#connections, 0, 1);
-    this.#sender.send(socket, point);
+    const worker = defined(this.#worker, 'a running thread must have a worker');
+    worker.postMessage({ kind: 'socket', socket, point } satisfies ToThread, [socket]);
   }
 
   /** Resolves after `onCounts` has received everything that the thread has counted so far. */
@@ -179,7 +177,6 @@ export class ConnectionThread {
       this.send({ kind: 'close', graceMs });
       await this.#exited;
     } else this.#stopWorker();
-    this.#sender.close();
     this.#relay.close();
   }
 
@@ -200,7 +197,6 @@ export class ConnectionThread {
     for (const message of this.#unsent.splice(0)) this.send(message);
   }
 
-  /** Called when the thread has started, and has connected to the handoff socket. */
   #run(): void {
     if (this.#phase === 'closed') return;
     this.#phase = 'running';
@@ -259,7 +255,6 @@ export class ConnectionThread {
     this.#hasExited = true;
     if (this.#phase !== 'running') return this.#failStart(cause);
     this.#phase = 'closed';
-    this.#sender.close();
     this.#relay.close();
     this.#held.add(-this.#postedBytes, true);
     this.#held.releaseThread(this.number);

@@ -10,10 +10,11 @@ import type { Member } from '../../member/runtime/member.ts';
 import type { SharedMember } from '../../member/runtime/state/thread-mirror.ts';
 import type { ClientRow } from '../../pb/index.ts';
 import { counter, type SeriesGroup } from '../metrics-page/series.ts';
+import { hasSpareDescriptor } from '../net/file-reserve.ts';
 import type { ClientPortFacts, ClientThreads } from '../net/member-listeners.ts';
 import { presizeYoungGenerations } from '../platform/memory/young-generation.ts';
+import { readProcessFacts } from '../platform/process-facts.ts';
 import { ConnectionThread, type ConnectionThreadPorts } from './connection-thread.ts';
-import { canPassSockets } from './socket-passing.ts';
 import { threadsFor, usableCores } from './thread-count.ts';
 import { addCounts, type CallMeters } from './thread-counts.ts';
 
@@ -47,6 +48,7 @@ export class ConnectionThreads implements ClientThreads {
   #config: Config;
   readonly #ports: ConnectionThreadsPorts;
   readonly #count: number;
+  readonly #openFilesLimit = readProcessFacts().openFilesLimit;
   /** The threads that are running or starting. One that fails to start is not started again. */
   #threads: readonly ConnectionThread[] = [];
   /** The numbers of the threads that the next connection starts: first all, then those that were lost. */
@@ -59,15 +61,11 @@ export class ConnectionThreads implements ClientThreads {
   constructor(config: Config, ports: ConnectionThreadsPorts) {
     const { connectionThreads: configured } = config;
     const affordable = config.memory.connectionThreadsMax;
-    const requested =
+    this.#count =
       configured === 'auto' ? Math.min(threadsFor(usableCores()), affordable) : configured;
     this.#config = config;
     this.#ports = ports;
-    this.#count = requested > 0 && canPassSockets() ? requested : 0;
     this.#missing = Array.from({ length: this.#count }, (_, at) => at + 1);
-    if (configured === 'auto' || this.#count === configured) return;
-    const facts = { system: process.platform, 'node-version': process.version };
-    ports.loggers['etcd-ts'].warn('--connection-threads has no effect on this system', facts);
   }
 
   /** Starts a fixed number of threads, and resolves when each is running or has failed to start. */
@@ -78,11 +76,11 @@ export class ConnectionThreads implements ClientThreads {
 
   /**
    * Assigns an unread connection to a thread, or returns false if the main thread must serve it.
-   * `point` is the index of the listen address, and has to fit into the one byte that is sent with
-   * a socket.
+   * `point` is the index of the listen address.
    */
   takes(socket: Socket, point: number, port: ClientPortFacts): boolean {
-    if (this.#count === 0 || point > 0xff) return false;
+    // Node transfers only TCP sockets. A unix socket has no local port.
+    if (this.#count === 0 || socket.localPort === undefined) return false;
     if (
       this.#config.connectionThreads === 'auto' &&
       this.#onMainThread < MAIN_THREAD_CONNECTIONS_MAX
@@ -92,7 +90,9 @@ export class ConnectionThreads implements ClientThreads {
       return false;
     }
     const threads = this.#startMissing(port).filter(({ takesConnections }) => takesConnections);
-    if (threads.length === 0) return false;
+    // A transfer duplicates the descriptor and frees the original, which the next connection gets. So
+    // the listener would never see a reserved one. Without any left, Node silently leaks the socket.
+    if (threads.length === 0 || !hasSpareDescriptor(this.#openFilesLimit)) return false;
     threads
       .reduce((best, thread) => (thread.connections < best.connections ? thread : best))
       .take(socket, point);

@@ -22,20 +22,17 @@ import { SharedStatus } from '../../member/runtime/state/thread-mirror.ts';
 import { HttpAccess } from '../http/http-access.ts';
 import { JsonGateway } from '../http/json/json-gateway.ts';
 import { ConnectionTable } from '../net/connection-table.ts';
-import { FileReserve } from '../net/file-reserve.ts';
 import { ListeningPorts } from '../net/listening-ports.ts';
 import { ServerTls } from '../net/tls/server-tls.ts';
 import { flushLogs } from '../platform/logging/last-lines.ts';
 import { collectNearLimit } from '../platform/memory/limit-collector.ts';
 import { collectGarbagePeriodically } from '../platform/memory/memory-release.ts';
 import { nodeGzip } from '../platform/node-gzip.ts';
-import { readProcessFacts } from '../platform/process-facts.ts';
 import { realClock as clock, realScheduler as scheduler } from '../platform/real-ports.ts';
 import { reportLoaded, threadPort } from '../platform/workers/thread-port.ts';
 import { transferAll } from '../platform/workers/transfer-list.ts';
 import { openRequestLog } from '../request-log/request-log.ts';
 import { PortSocket } from './port-socket.ts';
-import { receiveSockets } from './socket-passing.ts';
 import { takeCounts } from './thread-counts.ts';
 import { threadHttpServer } from './thread-http.ts';
 import {
@@ -110,18 +107,12 @@ async function serve(): Promise<void> {
     return new PortSocket(port1);
   });
   port.serve({ grpc, http, table: connections });
-  const { openFilesLimit } = readProcessFacts();
-  const reserve = new FileReserve(openFilesLimit, 'client', { logger, clock });
   const closed = (): void => void Atomics.sub(data.connections, 0, 1);
-  // Connecting tells the main thread that this thread is ready, so all setup must come before it.
-  receiveSockets(data.handoff, (socket, point) => {
-    if (socket === undefined) return closed();
-    if (reserve.admits(socket.once('close', closed))) port.adopt(socket, point);
-  });
   parent.on('message', (message: PostedBatch | ToThread) => {
     if (message instanceof ArrayBuffer) receive(message);
     else if (Array.isArray(message)) receive(...message);
-    else handle(message);
+    else if (message.kind !== 'socket') handle(message);
+    else port.adopt(message.socket.once('close', closed), message.point);
   });
   reportLoaded();
 }
@@ -132,7 +123,7 @@ function receive(batch: ArrayBuffer, chunks: Chunks = []): void {
   held.add(-bytes, true);
 }
 
-function handle(message: ToThread): void {
+function handle(message: Exclude<ToThread, { kind: 'socket' }>): void {
   switch (message.kind) {
     case 'count':
       // Deferred, because calls that completed in this turn are measured at its end.

@@ -2,6 +2,7 @@
  * The control messages between the main thread and a connection thread. They share the worker's
  * port with the relay's batches, which are posted as {@link PostedBatch}es, so the two are ordered.
  */
+import type { Socket } from 'node:net';
 import type { MessagePort, Transferable } from 'node:worker_threads';
 import type { Chunks } from '../../base/chunks.ts';
 import type { ErrorScope, LineLevel, LogFields } from '../../base/ports/logger.ts';
@@ -12,7 +13,6 @@ import type { SharedMember } from '../../member/runtime/state/thread-mirror.ts';
 import type { ClientRow } from '../../pb/index.ts';
 import type { ConnectionOrigin } from '../net/connection-origin.ts';
 import { transferAll, transferList } from '../platform/workers/transfer-list.ts';
-import type { HandoffSocket } from './socket-passing.ts';
 import type { ThreadCounts } from './thread-counts.ts';
 
 /** The `workerData` of a connection thread. */
@@ -20,8 +20,6 @@ export interface ConnectionThreadData {
   readonly config: Config;
   readonly plan: RelayPlan;
   readonly member: SharedMember;
-  /** Where the thread connects to receive its sockets. */
-  readonly handoff: HandoffSocket;
   /** This thread's number, from 1 to `threads`. */
   readonly number: number;
   readonly threads: number;
@@ -40,6 +38,7 @@ export interface ConnectionThreadData {
 
 /** Each `count` gets one `counts` in response, `list` gets `listed`, and `close` gets `closed`. */
 export type ToThread =
+  | { readonly kind: 'socket'; readonly socket: Socket; readonly point: number }
   | { readonly kind: 'count' }
   | { readonly kind: 'list' }
   | { readonly kind: 'disconnect'; readonly id: string }

@@ -4,8 +4,9 @@
 import assert from 'node:assert/strict';
 import { createHash, randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { existsSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, writeFileSync } from 'node:fs';
 import type { IncomingHttpHeaders } from 'node:http2';
+import { connect } from 'node:net';
 import { constants } from 'node:os';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
@@ -103,11 +104,16 @@ async function samples({ endpoint }: MemberProcess, start: string): Promise<numb
 }
 
 /** Starts a member each of whose threads runs `script` first. */
-async function startWith(t: TestContext, script: string, flags: string[]): Promise<MemberProcess> {
+async function startWith(
+  t: TestContext,
+  script: string,
+  flags: string[],
+  wrapper: string[] = [],
+): Promise<MemberProcess> {
   const folder = temporaryFolder();
   const path = join(folder, 'first.cjs');
   writeFileSync(path, script);
-  const command = ['env', `NODE_OPTIONS=--require=${path}`] as const;
+  const command = ['env', `NODE_OPTIONS=--require=${path}`, ...wrapper] as const;
   const member = await MemberProcess.start({
     kind: 'etcd-ts',
     folder,
@@ -247,6 +253,55 @@ describe('connection threads', () => {
       assert.equal(existsSync(join(member.folder, 'ran')), false);
     });
   }
+
+  it('a unix socket -> the main thread serves it', async (t) => {
+    const path = join(temporaryFolder(), 'client');
+    const flags = [...THREE, `--listen-client-urls=unix://${path}`];
+    const member = await MemberProcess.launch({ kind: 'etcd-ts', flags });
+    t.after(() => member.dispose());
+    await untilLogged(member, /ready to serve client requests/);
+    const client = grpcClient(`unix://${path}`);
+    t.after(() => client.close());
+    assert.equal(await KV.put(client, Buffer.from('k'), Buffer.from('v')), 2);
+  });
+
+  it('THREAD-I8: a flood while the thread hangs, which then dies -> the reserve stays free, and no descriptor leaks', async (t) => {
+    const hang = `setInterval(() => {
+      const fs = require('node:fs');
+      try { fs.renameSync(__dirname + '/hang', __dirname + '/hangs') } catch { return }
+      const word = new Int32Array(new SharedArrayBuffer(4));
+      while (!fs.existsSync(__dirname + '/die')) Atomics.wait(word, 0, 0, 20);
+      throw new RangeError('on purpose');
+    }, 20)`;
+    const member = await startWith(
+      t,
+      inThreads('true', hang),
+      ['--connection-threads=1'],
+      ['prlimit', '--nofile=400'],
+    );
+    member.expectsContainedErrors = true;
+    const descriptors = (): number => readdirSync(`/proc/${member.pid}/fd`).length;
+    const before = descriptors();
+    writeFileSync(join(member.folder, 'hang'), '');
+    await until('the thread hangs', () => existsSync(join(member.folder, 'hangs')));
+    const port = Number(member.endpoint.split(':')[1]);
+    const sockets = Array.from({ length: 400 }, () =>
+      connect(port, '127.0.0.1')
+        .on('error', () => undefined)
+        .resume(),
+    );
+    const open = (): number => sockets.filter(({ destroyed }) => !destroyed).length;
+    await until('the excess is rejected', () => open() <= 200);
+    assert.ok(open() > 100 && descriptors() < 210, `${open()} connections, ${descriptors()} files`);
+    writeFileSync(join(member.folder, 'die'), '');
+    await untilLogged(member, /"scope":"thread","thread":1,"error":"on purpose"/);
+    await until('the connections in transit are closed', () => open() < 10);
+    for (const socket of sockets) socket.destroy();
+    await until('all descriptors are closed', () => descriptors() <= before);
+    const client = grpcClient(member.endpoint);
+    t.after(() => client.close());
+    await KV.put(client, Buffer.from('k'), Buffer.from('v'));
+  });
 
   it('a stop -> a watch of the JSON gateway ends with an error, and is not cut off', async (t) => {
     const member = await startWith(t, '', THREE);
