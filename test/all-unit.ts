@@ -9,6 +9,7 @@ import { readdirSync } from 'node:fs';
 import { afterEach, beforeEach, it } from 'node:test';
 import { parseArgs } from 'node:util';
 import { containedErrors } from '../src/server/platform/logging/contained-errors.ts';
+import { moduleUrl, ROOT } from './support/project.ts';
 
 /**
  * Tests that take seconds, since they fill a disk or a limit, crash at every step, or start
@@ -63,7 +64,7 @@ const { values } = parseArgs({
 const [shard = 0, shards = 1] = values.shard.split('/').map(Number);
 
 // The sources name the files: an incremental build leaves the output of a deleted test behind.
-const sources = readdirSync(new URL('../../test/unit/', import.meta.url), {
+const sources = readdirSync(`${ROOT}/test/unit`, {
   encoding: 'utf8',
   recursive: true,
 })
@@ -78,6 +79,6 @@ const sources = readdirSync(new URL('../../test/unit/', import.meta.url), {
 const { promise: loaded, resolve: finishLoading } = Promise.withResolvers<void>();
 it('every test file loads', () => loaded);
 for (const path of sources) {
-  await import(new URL(`unit/${path.replace(/\.ts$/, '.js')}`, import.meta.url).href);
+  await import(moduleUrl(`test/unit/${path.replace(/\.ts$/, '')}`).href);
 }
 finishLoading();

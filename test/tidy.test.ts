@@ -2,22 +2,17 @@
  * Style as a test: rules about the tree that no linter knows. Each rule is a pure function over
  * a list of files, and is itself tested here against planted violations.
  */
+
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, posix, relative, sep } from 'node:path';
 import { describe, it } from 'node:test';
-import { fileURLToPath } from 'node:url';
+import { ROOT } from './support/project.ts';
 
 interface SourceFile {
   /** Path from the root of the project, with forward slashes. */
   readonly path: string;
   readonly text: string;
-}
-
-const ROOT = findRoot(dirname(fileURLToPath(import.meta.url)));
-
-function findRoot(folder: string): string {
-  return readdirSync(folder).includes('package.json') ? folder : findRoot(dirname(folder));
 }
 
 function filesUnder(folder: string, ends: string): SourceFile[] {
@@ -241,7 +236,7 @@ const ENTRY_POINTS = [
 function deadFiles(files: readonly SourceFile[]): string[] {
   const used = new Set(files.flatMap((file) => importsOf(file).map((t) => resolved(file, t))));
   const workers = files.flatMap((file) =>
-    [...file.text.matchAll(/new URL\('([^']+)\.(?:ts|js)', import\.meta\.url\)/g)].map((match) =>
+    [...file.text.matchAll(/scriptUrl\('([^']+)', import\.meta\.url\)/g)].map((match) =>
       resolved(file, `${match[1] ?? ''}.ts`),
     ),
   );
@@ -416,7 +411,7 @@ describe('tidy: the rules themselves', () => {
 
   it('deadFiles: a file that nobody imports is found, a worker entry is not', () => {
     const user = file('bin/x.ts', "import { a } from '../src/a.ts';\n");
-    const a = file('src/a.ts', "new Worker(new URL('./w.js', import.meta.url));\n");
+    const a = file('src/a.ts', "new Worker(scriptUrl('w', import.meta.url));\n");
     const dead = deadFiles([user, a, file('src/w.ts', ''), file('src/b.ts', '')]);
     assert.deepEqual(dead, ['src/b.ts']);
   });

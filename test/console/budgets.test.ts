@@ -1,4 +1,5 @@
 /** Budgets in bytes and in CPU time. Times by the clock are only reported: they need a quiet machine. */
+
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -7,7 +8,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { putAll } from '../../tools/console/demo-data.ts';
 import { ConsoleMember } from '../support/console/console-member.ts';
 import { Visitor } from '../support/console/visitor.ts';
-import { MemberProcess, ROOT, temporaryFolder } from '../support/processes.ts';
+import { MemberProcess, temporaryFolder } from '../support/processes.ts';
+import { ROOT } from '../support/project.ts';
 
 const FOLDER = join(ROOT, 'dist/console');
 

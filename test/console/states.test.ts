@@ -1,11 +1,12 @@
 /** Each page in each state, light and dark, through axe; and in other languages and widths. */
+
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { build } from 'rolldown';
 import { fill } from '../../tools/console/demo-data.ts';
 import { ConsoleMember } from '../support/console/console-member.ts';
 import { Visitor } from '../support/console/visitor.ts';
-import { ROOT } from '../support/processes.ts';
+import { ROOT } from '../support/project.ts';
 
 const PAGES = ['cluster', 'keys', 'live', 'leases', 'clients', 'access', 'usage', 'care', 'charts'];
 const WITH_DATA = [

@@ -1,4 +1,5 @@
 /** What the Helm chart renders, as helm and a real kube-apiserver judge it. */
+
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
@@ -10,7 +11,8 @@ import { ApiServer, kubernetesSkipReason } from '../support/kubernetes/api-serve
 import { CHART, markSucceeded, NAMESPACE, pendingJobs, Tools } from '../support/kubernetes/helm.ts';
 import type { PodSpec } from '../support/kubernetes/pod.ts';
 import { OWN, SERVED } from '../support/metrics/expected-metrics.ts';
-import { MemberProcess, ROOT } from '../support/processes.ts';
+import { MemberProcess } from '../support/processes.ts';
+import { ROOT } from '../support/project.ts';
 import { until } from '../support/until.ts';
 
 const AUTH = { enabled: true, secretName: 'root' };

@@ -2,6 +2,7 @@
  * The commands of docs/kubernetes.md, on three members that run from kubeadm's manifests, under a
  * kube-apiserver that takes writes throughout. Each step starts from the result of the one before.
  */
+
 import assert from 'node:assert/strict';
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -11,7 +12,8 @@ import { networkSkipReason, SwitchedNetwork } from '../support/faults/switched-n
 import { ApiLoad } from '../support/kubernetes/api-load.ts';
 import { ApiServer, kubernetesSkipReason } from '../support/kubernetes/api-server.ts';
 import { KubeadmNode, type PodSpec } from '../support/kubernetes/kubeadm-node.ts';
-import { etcdLine, liveSkipReason, ROOT, run } from '../support/processes.ts';
+import { etcdLine, liveSkipReason, run } from '../support/processes.ts';
+import { ROOT } from '../support/project.ts';
 import { until } from '../support/until.ts';
 
 const DATA_DIR = '/var/lib/etcd';

@@ -3,11 +3,12 @@
  * Names pick some of them. Exits with 1 when a mutant survives, or when it is found by a seed that
  * fails without it, too.
  */
+
 import { parseArgs } from 'node:util';
+import { ROOT } from '../support/project.ts';
 import type { Mutant, MutantTest } from './mutant.ts';
 import { MutantBuild } from './mutant-build.ts';
 import { MUTANTS } from './mutants.ts';
-import { PROJECT_FOLDER } from './project.ts';
 import { type Failure, firstFailure, type Seeds, testFailure } from './search.ts';
 
 /** Enough to tell what failed; `npm run sim` tells all. */
@@ -57,11 +58,11 @@ async function search(mutant: Mutant): Promise<Failure | undefined> {
 async function passesWithoutMutant(mutant: Mutant, { seed }: Failure): Promise<boolean> {
   const { test } = mutant;
   if (test !== undefined) {
-    if (!passing.has(test)) passing.set(test, testFailure(PROJECT_FOLDER, test) === undefined);
+    if (!passing.has(test)) passing.set(test, testFailure(ROOT, test) === undefined);
     return passing.get(test) === true;
   }
   const seeds = seedsOf(mutant, seed, seed + 1);
-  return (await firstFailure(PROJECT_FOLDER, seeds)) === undefined;
+  return (await firstFailure(ROOT, seeds)) === undefined;
 }
 
 function seedsOf(mutant: Mutant, first: number, end: number): Seeds {

@@ -3,6 +3,7 @@
  * temporary directory, in which only the mutated source files are recompiled. For a live test, the
  * server is bundled from the mutated source instead.
  */
+
 import { execFileSync } from 'node:child_process';
 import {
   cpSync,
@@ -15,8 +16,8 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { ROOT } from '../support/project.ts';
 import { type Mutant, mutated } from './mutant.ts';
-import { PROJECT_FOLDER } from './project.ts';
 
 /** What the simulator and the tests of mutants are made of. */
 const COMPILED = [
@@ -58,15 +59,15 @@ export class MutantBuild {
   #copyCompiled(): void {
     for (const part of COMPILED) {
       const path = join('dist', part);
-      cpSync(join(PROJECT_FOLDER, path), join(this.folder, path), { recursive: true });
+      cpSync(join(ROOT, path), join(this.folder, path), { recursive: true });
     }
-    cpSync(join(PROJECT_FOLDER, 'package.json'), join(this.folder, 'package.json'));
-    symlinkSync(join(PROJECT_FOLDER, 'node_modules'), join(this.folder, 'node_modules'));
+    cpSync(join(ROOT, 'package.json'), join(this.folder, 'package.json'));
+    symlinkSync(join(ROOT, 'node_modules'), join(this.folder, 'node_modules'));
   }
 
   /** Returns the paths of the files that it has written. */
   #writeMutated(mutant: Mutant): string[] {
-    const files = mutated(mutant, (file) => readFileSync(join(PROJECT_FOLDER, file), 'utf8'));
+    const files = mutated(mutant, (file) => readFileSync(join(ROOT, file), 'utf8'));
     for (const [file, text] of files) {
       const path = join(this.folder, file);
       mkdirSync(dirname(path), { recursive: true });
@@ -76,23 +77,22 @@ export class MutantBuild {
   }
 
   #bundle(mutant: Mutant): void {
-    for (const path of LIVE)
-      cpSync(join(PROJECT_FOLDER, path), join(this.folder, path), { recursive: true });
+    for (const path of LIVE) cpSync(join(ROOT, path), join(this.folder, path), { recursive: true });
     this.#writeMutated(mutant);
-    const bundler = join(PROJECT_FOLDER, 'dist', 'tools', 'bundle', 'main.js');
+    const bundler = join(ROOT, 'dist', 'tools', 'bundle', 'main.js');
     execFileSync(process.execPath, [bundler], { cwd: this.folder, stdio: 'inherit' });
   }
 
   /** Types are not looked at: what a line that is gone has used may be used by nobody now. */
   #compile(mutant: Mutant): void {
     const config = {
-      extends: join(PROJECT_FOLDER, 'tsconfig.json'),
+      extends: join(ROOT, 'tsconfig.json'),
       compilerOptions: { rootDir: '.', outDir: 'dist', noCheck: true, noResolve: true, types: [] },
       include: [],
       files: this.#writeMutated(mutant),
     };
     writeFileSync(join(this.folder, 'tsconfig.json'), JSON.stringify(config));
-    const compiler = join(PROJECT_FOLDER, 'node_modules', '.bin', 'tsc');
+    const compiler = join(ROOT, 'node_modules', '.bin', 'tsc');
     execFileSync(compiler, ['-p', this.folder], { stdio: 'inherit' });
   }
 }

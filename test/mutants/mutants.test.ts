@@ -2,12 +2,12 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
+import { ROOT } from '../support/project.ts';
 import { MutantError, mutated } from './mutant.ts';
 import { MUTANTS } from './mutants.ts';
-import { PROJECT_FOLDER } from './project.ts';
 
 function sourceOf(file: string): string {
-  return readFileSync(join(PROJECT_FOLDER, file), 'utf8');
+  return readFileSync(join(ROOT, file), 'utf8');
 }
 
 describe('mutants: the table', () => {

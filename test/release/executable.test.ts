@@ -1,4 +1,5 @@
 /** The executable of `ETCD_TS_RELEASE_DIR`, which `run` beside this file unpacks. */
+
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
@@ -24,10 +25,10 @@ import {
   liveSkipReason,
   MemberProcess,
   type Place,
-  ROOT,
   run,
   temporaryFolder,
 } from '../support/processes.ts';
+import { ROOT } from '../support/project.ts';
 import { comes, ctl, page, utl } from '../support/self-healing.ts';
 
 const RELEASE = resolve(process.env['ETCD_TS_RELEASE_DIR'] ?? assert.fail('use test/release/run'));

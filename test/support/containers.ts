@@ -2,13 +2,15 @@
  * The image of the `Dockerfile` and the clusters of the Compose files, in a Docker engine. Needs
  * Docker Compose, and the base images of the `Dockerfile`, which the engine has or can pull.
  */
+
 import assert from 'node:assert/strict';
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { cpSync, readFileSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { skipWithout } from './prerequisites.ts';
-import { ETCDCTL_TIMEOUTS, ROOT, type RunResult, realTool, run } from './processes.ts';
+import { ETCDCTL_TIMEOUTS, type RunResult, realTool, run } from './processes.ts';
+import { ROOT } from './project.ts';
 import { until } from './until.ts';
 
 type Command = readonly [program: string, ...args: string[]];

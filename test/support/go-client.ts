@@ -2,13 +2,12 @@
 
 import { type ChildProcessWithoutNullStreams, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { fileURLToPath } from 'node:url';
 import { skipWithout } from './prerequisites.ts';
 import { run } from './processes.ts';
+import { ROOT } from './project.ts';
 
-const ROOT = join(dirname(fileURLToPath(import.meta.url)), '..', '..', '..');
 const SOURCE = join(ROOT, 'test', 'support', 'go-client');
 const GO_MINOR_MIN = 27;
 const BUILD_TIMEOUT_MS = 5 * 60 * 1000;

@@ -3,10 +3,12 @@
  * and a network of their own, where the machines of the guide (10.0.0.1 to 10.0.0.4) are this one. A
  * block without a language is what the block before it prints; `…` in it stands for anything.
  */
+
 import assert from 'node:assert/strict';
 import { existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { ETCD_TS, ROOT, realTool, run, temporaryFolder } from './processes.ts';
+import { ETCD_TS, realTool, run, temporaryFolder } from './processes.ts';
+import { ROOT } from './project.ts';
 
 const TIMEOUT_S = 240;
 

@@ -1,8 +1,10 @@
 /** Uses the installed npm package, as a project that depends on it does. */
+
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { ROOT, run } from './processes.ts';
+import { run } from './processes.ts';
+import { ROOT } from './project.ts';
 
 /** What users install beside the package. */
 export const USERS = ['etcd3@1.1.2', 'vitest@5.1.2'];

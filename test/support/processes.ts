@@ -1,15 +1,16 @@
 /** Starts real servers as processes, ours and real etcd, each on free ports in a folder of its own. */
+
 import { type ChildProcess, execFile, execFileSync, spawn, spawnSync } from 'node:child_process';
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { delimiter, dirname, join } from 'node:path';
+import { delimiter, join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { fileURLToPath } from 'node:url';
 import { untilDisconnected } from './clients/client-channels.ts';
 import { containedErrorCheck } from './contained-errors.ts';
 import { syncDelayPrefix } from './faults/sync-delay.ts';
 import { freePort } from './free-port.ts';
 import { skipWithout } from './prerequisites.ts';
+import { ROOT } from './project.ts';
 
 export { freePort };
 
@@ -18,9 +19,7 @@ export const CONNECTION_THREADS = Number(process.env['ETCD_CONNECTION_THREADS'] 
 
 const SYNC_DELAY_MS = Number(process.env['LIVE_SYNC_DELAY_MS'] ?? 0);
 
-const DIST = join(dirname(fileURLToPath(import.meta.url)), '..', '..');
-/** Of the checkout. */
-export const ROOT = join(DIST, '..');
+const DIST = join(ROOT, 'dist');
 export const ETCD_TS = join(DIST, 'bin', 'etcd-ts.js');
 
 /** What runs one of our commands: the executable in `ETCD_TS_RELEASE_DIR` if set, else the build. */

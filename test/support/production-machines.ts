@@ -2,11 +2,12 @@
  * Three machines with the configuration of `docs/production.md`, for {@link followGuide}. A machine is a
  * directory named after its address, and `ssh`, `sudo` and `systemctl` are shell functions.
  */
+
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { stepsOf } from './guide.ts';
-import { ROOT } from './processes.ts';
+import { ROOT } from './project.ts';
 
 /** A page of the manual, with its absolute paths moved into the current machine, or the shared directory. */
 function readPage(name: string): string {

@@ -1,10 +1,12 @@
 /** The two releases of an upgrade test: the built checkout in `PREVIOUS_RELEASE`, and this one. */
+
 import assert from 'node:assert/strict';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import type { TestContext } from 'node:test';
 import { stepsOf } from './guide.ts';
-import { ROOT, temporaryFolder } from './processes.ts';
+import { temporaryFolder } from './processes.ts';
+import { ROOT } from './project.ts';
 
 export const PREVIOUS: string = resolve(
   process.env['PREVIOUS_RELEASE'] ?? assert.fail('use test/upgrade/run'),

@@ -1,9 +1,11 @@
 /** `npm run test:containers`: the commands of `docs/upgrading.md`, on a cluster that the previous release's Compose files started. */
+
 import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { cluster, docker, PROJECT, prepareCheckout, SKIP, typed } from '../support/containers.ts';
-import { ROOT, temporaryFolder } from '../support/processes.ts';
+import { temporaryFolder } from '../support/processes.ts';
+import { ROOT } from '../support/project.ts';
 import { PREVIOUS, printed, sectionOf, versionOf } from '../support/releases.ts';
 
 const MEMBERS = ['a', 'b', 'c'];

@@ -1,4 +1,5 @@
 /** Members of the previous release and of this build must understand each other's peer requests. */
+
 import assert from 'node:assert/strict';
 import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -11,7 +12,7 @@ import {
   saveSnapshot,
 } from '../live/corruption/restores.ts';
 import { LiveCluster } from '../support/live-cluster.ts';
-import { ROOT } from '../support/processes.ts';
+import { ROOT } from '../support/project.ts';
 import { installer, PREVIOUS } from '../support/releases.ts';
 import { clusterWith, comes, ctl, page } from '../support/self-healing.ts';
 

@@ -1,10 +1,12 @@
 /** The commands of `docs/upgrading.md` under systemd, after the installation that the previous release printed. */
+
 import assert from 'node:assert/strict';
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { copyDocuments } from '../../tools/release/documents.ts';
-import { freePort, ROOT, run, temporaryFolder } from '../support/processes.ts';
+import { freePort, run, temporaryFolder } from '../support/processes.ts';
+import { ROOT } from '../support/project.ts';
 import { PREVIOUS, printed, sectionOf, versionOf } from '../support/releases.ts';
 import { SystemdMachine, systemdSkipReason } from '../support/systemd/systemd-machine.ts';
 

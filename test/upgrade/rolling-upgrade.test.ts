@@ -1,11 +1,12 @@
 /** `npm run test:upgrade`: from the built checkout in `PREVIOUS_RELEASE` to this build and back, under load. */
+
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { it } from 'node:test';
 import { ClusterLoad } from '../support/clients/cluster-load.ts';
 import { LiveCluster } from '../support/live-cluster.ts';
-import { ROOT } from '../support/processes.ts';
+import { ROOT } from '../support/project.ts';
 import { installer, PREVIOUS } from '../support/releases.ts';
 import { until } from '../support/until.ts';
 

@@ -2,6 +2,7 @@
  * The main thread's handle on one connection thread: starts the worker, passes it sockets, serves
  * its relayed calls, and writes its log lines.
  */
+
 import type { Server as HttpServer } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Worker } from 'node:worker_threads';
@@ -18,6 +19,7 @@ import { setOrigin } from '../net/connection-origin.ts';
 import type { ConnectionTable } from '../net/connection-table.ts';
 import { stopThread } from '../platform/native-calls.ts';
 import { realClock, realScheduler } from '../platform/real-ports.ts';
+import { scriptUrl } from '../platform/workers/script-url.ts';
 import { startThread } from '../platform/workers/thread-start.ts';
 import { WorkerScript } from '../platform/workers/worker-script.ts';
 import { PortSocket } from './port-socket.ts';
@@ -30,7 +32,7 @@ import {
 } from './thread-messages.ts';
 
 /** Fingerprinted when the process starts, because a thread may start after an upgrade. */
-const SCRIPT = new WorkerScript(new URL('./connection-worker.js', import.meta.url));
+const SCRIPT = new WorkerScript(scriptUrl('connection-worker', import.meta.url));
 
 /** How long connections wait for a thread that is starting, before they are served elsewhere. */
 const START_WAIT_MS = 3000;

@@ -2,8 +2,7 @@
 
 import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { concatBytes } from '../../../src/base/bytes.ts';
 import { encodeBatch } from '../../../src/wal/index.ts';
@@ -11,6 +10,7 @@ import { SnapshotFiles } from '../../../src/wal/snapshot-files.ts';
 import { numberedRows, streamed } from '../../support/core/bbolt/bbolt-files.ts';
 import { golden } from '../../support/core/bbolt/golden.ts';
 import { RecordingLogger } from '../../support/fakes/recording-logger.ts';
+import { ROOT } from '../../support/project.ts';
 import {
   create,
   entries,
@@ -25,7 +25,7 @@ import {
 import { DATABASE, type DataFiles, databaseOf, pathsIn, type Seed } from './data-files.ts';
 import { databaseWith, rowsOf } from './database-rows.ts';
 
-const GOLDEN = join(dirname(fileURLToPath(import.meta.url)), '../../../../test/golden/data-files');
+const GOLDEN = join(ROOT, 'test/golden/data-files');
 const SMALL_PAGE_BYTES = 1024;
 const DIGEST_BYTES = 32;
 

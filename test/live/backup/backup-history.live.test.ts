@@ -2,19 +2,15 @@
  * Continuous backup to a directory: shutdowns, restore drills, multi-member restores, encryption,
  * and older backup formats.
  */
+
 import assert from 'node:assert/strict';
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { markName, seriesName } from '../../../src/features/backup/catalog.ts';
 import { KV } from '../../support/clients/grpc-client.ts';
-import {
-  liveSkipReason,
-  MemberProcess,
-  ROOT,
-  run,
-  temporaryFolder,
-} from '../../support/processes.ts';
+import { liveSkipReason, MemberProcess, run, temporaryFolder } from '../../support/processes.ts';
+import { ROOT } from '../../support/project.ts';
 import { clusterWith, comes, ctl, page, utl } from '../../support/self-healing.ts';
 import { STABLE_LEADER } from '../../support/stable-leader.ts';
 

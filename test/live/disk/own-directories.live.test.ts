@@ -2,6 +2,7 @@
  * Backward compatibility: opens data directories and a snapshot written by earlier releases, and
  * compares their content with what clients read at the time (`test/golden/own-directories`).
  */
+
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
@@ -15,8 +16,9 @@ import {
 } from '../../support/clients/grpc-client.ts';
 import { untilLogged } from '../../support/member-log.ts';
 import { ETCD_TS, MemberProcess, run, temporaryFolder } from '../../support/processes.ts';
+import { ROOT } from '../../support/project.ts';
 
-const ARCHIVES = join(import.meta.dirname, '../../../../test/golden/own-directories');
+const ARCHIVES = join(ROOT, 'test/golden/own-directories');
 const ETCDUTL_TS = join(dirname(ETCD_TS), 'etcdutl-ts.js');
 
 /** A state as `expected.json` has it. */

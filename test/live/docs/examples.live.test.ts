@@ -1,9 +1,11 @@
 /** The programs of `examples/` on a member. Needs the npm registry, for their packages. */
+
 import assert from 'node:assert/strict';
 import { cpSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { MemberProcess, ROOT, run, temporaryFolder } from '../../support/processes.ts';
+import { MemberProcess, run, temporaryFolder } from '../../support/processes.ts';
+import { ROOT } from '../../support/project.ts';
 
 const SHOWN: Readonly<Record<string, string>> = {
   registry: 'now: 10.0.0.1:80\nchanged: 10.0.0.1:80,10.0.0.2:80\nchanged: 10.0.0.2:80\nchanged: \n',

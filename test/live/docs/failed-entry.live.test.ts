@@ -1,9 +1,11 @@
 /** The way out of an entry that no member can apply, as `troubleshooting.md` prints it. */
+
 import { join } from 'node:path';
 import { it } from 'node:test';
 import { networkSkipReason } from '../../support/faults/switched-network.ts';
 import { followGuide } from '../../support/guide.ts';
-import { liveSkipReason, ROOT } from '../../support/processes.ts';
+import { liveSkipReason } from '../../support/processes.ts';
+import { ROOT } from '../../support/project.ts';
 
 const lacking = liveSkipReason('etcdctl');
 const skip = lacking === false ? networkSkipReason() : lacking;

@@ -1,4 +1,5 @@
 /** Runs the commands of the guides in `docs/guide`, and checks the output that they show. */
+
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
@@ -6,7 +7,8 @@ import { describe, it } from 'node:test';
 import { pythonSkipReason } from '../../support/clients/python-client.ts';
 import { networkSkipReason } from '../../support/faults/switched-network.ts';
 import { followGuide, type GuideOptions, looksLike, stepsOf } from '../../support/guide.ts';
-import { liveSkipReason, ROOT } from '../../support/processes.ts';
+import { liveSkipReason } from '../../support/processes.ts';
+import { ROOT } from '../../support/project.ts';
 import { V2_ETCDCTL, V2_ETCDCTL_SKIP } from '../../support/v2/etcdctl.ts';
 
 const FOLDER = join(ROOT, 'docs', 'guide');

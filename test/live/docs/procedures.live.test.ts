@@ -1,12 +1,13 @@
 // run: long
 
-/** The manual's procedures, one after another, with its production configuration: mTLS and authentication. */
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { networkSkipReason } from '../../support/faults/switched-network.ts';
 import { followGuide } from '../../support/guide.ts';
-import { etcdLine, liveSkipReason, ROOT } from '../../support/processes.ts';
+import { etcdLine, liveSkipReason } from '../../support/processes.ts';
 import { commandsOf, productionMachines } from '../../support/production-machines.ts';
+/** The manual's procedures, one after another, with its production configuration: mTLS and authentication. */
+import { ROOT } from '../../support/project.ts';
 
 const lacking = liveSkipReason('etcd', 'etcdctl', 'etcdutl');
 const skip = lacking === false ? networkSkipReason() : lacking;

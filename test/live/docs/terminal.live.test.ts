@@ -2,6 +2,7 @@
  * The README's commands as a person runs them: in a pseudo-terminal, on their default ports. Each
  * has a network namespace of its own.
  */
+
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -13,11 +14,11 @@ import {
   ETCDCTL_TIMEOUTS,
   liveSkipReason,
   ownCommand,
-  ROOT,
   realTool,
   run,
   temporaryFolder,
 } from '../../support/processes.ts';
+import { ROOT } from '../../support/project.ts';
 import { until } from '../../support/until.ts';
 
 const CTRL_C = '\x03';

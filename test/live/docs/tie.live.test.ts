@@ -1,10 +1,12 @@
 /** Makes a tie, and breaks it with the commands of `docs/corruption.md`, as they are printed. */
+
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { networkSkipReason } from '../../support/faults/switched-network.ts';
 import { followGuide, stepsOf } from '../../support/guide.ts';
-import { liveSkipReason, ROOT } from '../../support/processes.ts';
+import { liveSkipReason } from '../../support/processes.ts';
+import { ROOT } from '../../support/project.ts';
 
 const lacking = liveSkipReason('etcdctl', 'etcdutl');
 const skip = lacking === false ? networkSkipReason() : lacking;

@@ -1,11 +1,13 @@
 /** Validates every YAML block in the documentation. Those in guides are tested with the guides. */
+
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { parse } from 'yaml';
 import { readLimits } from '../../../src/member/config/limits-file.ts';
-import { freePort, MemberProcess, ROOT, temporaryFolder } from '../../support/processes.ts';
+import { freePort, MemberProcess, temporaryFolder } from '../../support/processes.ts';
+import { ROOT } from '../../support/project.ts';
 
 const pages = readdirSync(join(ROOT, 'docs'), { recursive: true, encoding: 'utf8' })
   .filter((path) => path.endsWith('.md'))

@@ -3,6 +3,7 @@
  * Compares `etcdutl-ts` with etcdutl: the same command lines on the same files give the same
  * results and restore the same directories, on which etcd then starts. `SEED=` varies the data.
  */
+
 import assert from 'node:assert/strict';
 import {
   copyFileSync,
@@ -16,7 +17,6 @@ import {
 } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { isDeepStrictEqual } from 'node:util';
 import { crc32c } from '../../../src/base/crc32c.ts';
 import { BboltCheck } from '../../../src/bbolt/index.ts';
@@ -42,13 +42,13 @@ import {
   run,
   temporaryFolder,
 } from '../../support/processes.ts';
+import { ROOT } from '../../support/project.ts';
 import { STABLE_LEADER } from '../../support/stable-leader.ts';
 import { comparable, isKnownDifference, type Outcome } from './etcdutl-differences.ts';
 
 const SEED = Number(process.env['SEED'] ?? 20_261_120);
 const API = '/etcdserverpb.';
-const DIST = join(dirname(fileURLToPath(import.meta.url)), '..', '..', '..');
-const OURS: readonly string[] = [process.execPath, join(DIST, 'bin', 'etcdutl-ts.js')];
+const OURS: readonly string[] = [process.execPath, join(ROOT, 'dist/bin/etcdutl-ts.js')];
 const REAL: readonly string[] = [realTool('etcdutl') ?? 'etcdutl'];
 /** Time for commands on a machine that is busy. */
 const TIMEOUT_MS = 60_000;

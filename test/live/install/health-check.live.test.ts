@@ -1,11 +1,13 @@
 /** The image's HEALTHCHECK against real processes, without a container. */
+
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { freePort, ROOT, run, temporaryFolder } from '../../support/processes.ts';
+import { freePort, run, temporaryFolder } from '../../support/processes.ts';
+import { ROOT } from '../../support/project.ts';
 import { until } from '../../support/until.ts';
 
 const freeUrl = async (): Promise<string> => `http://127.0.0.1:${await freePort()}`;

@@ -1,5 +1,6 @@
 // run: long
 /** `startEtcd` and `startCluster` from the bundle, in this process and in child processes. */
+
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
@@ -9,7 +10,8 @@ import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
 import type * as Library from '../../../src/library/index.ts';
 import { CLUSTER_SIZE_MAX } from '../../../src/library/launch.ts';
-import { ROOT, run, temporaryFolder } from '../../support/processes.ts';
+import { run, temporaryFolder } from '../../support/processes.ts';
+import { ROOT } from '../../support/project.ts';
 import { until } from '../../support/until.ts';
 
 const { startEtcd, startCluster } = createRequire(import.meta.url)('etcd-ts') as typeof Library;

@@ -1,9 +1,11 @@
 /** The failures of `npm run cluster` that come before any member binds its fixed ports. */
+
 import assert from 'node:assert/strict';
 import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { it } from 'node:test';
-import { ROOT, run, temporaryFolder } from '../../support/processes.ts';
+import { run, temporaryFolder } from '../../support/processes.ts';
+import { ROOT } from '../../support/project.ts';
 
 function runIn(cwd: string) {
   const command = [process.execPath, join(ROOT, 'dist/tools/local-cluster.js'), '--no-such-flag'];

@@ -4,7 +4,8 @@ import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import { it } from 'node:test';
 import { INSTALL, USERS, useLibrary } from '../../support/package-user.ts';
-import { ROOT, run, temporaryFolder } from '../../support/processes.ts';
+import { run, temporaryFolder } from '../../support/processes.ts';
+import { ROOT } from '../../support/project.ts';
 
 it('the npm package works when installed from a git URL', async (t) => {
   const folder = temporaryFolder();

@@ -2,6 +2,7 @@
  * Installs the output of `npm pack` in an empty directory, and runs the `package.json` scripts that
  * start members. Needs the npm registry, for dependencies.
  */
+
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -11,7 +12,8 @@ import { after, before, describe, it } from 'node:test';
 import { build } from 'rolldown';
 import { networkSkipReason } from '../../support/faults/switched-network.ts';
 import { INSTALL, runNode, USERS, useLibrary } from '../../support/package-user.ts';
-import { freePort, ROOT, type RunResult, run, temporaryFolder } from '../../support/processes.ts';
+import { freePort, type RunResult, run, temporaryFolder } from '../../support/processes.ts';
+import { ROOT } from '../../support/project.ts';
 import { until } from '../../support/until.ts';
 
 /** The bundles, the console and the docs take 3.7 MB. Much more means that something was packed by mistake. */

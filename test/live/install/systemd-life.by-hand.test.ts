@@ -2,12 +2,14 @@
  * A member's life under systemd, by the commands of `contrib/systemd/README.md`. It replaces one of
  * three etcd members. Needs Docker, etcd and `SYSTEMD_IMAGE`; each test continues from the last.
  */
+
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { etcdLine, ROOT } from '../../support/processes.ts';
+import { etcdLine } from '../../support/processes.ts';
+import { ROOT } from '../../support/project.ts';
 import { SystemdContainer } from '../../support/systemd/systemd-container.ts';
 import { until } from '../../support/until.ts';
 

@@ -1,10 +1,5 @@
 // run: long, with threads
 
-/**
- * Optional work, such as a snapshot or backup, never crashes a member. Each member is unprivileged
- * and niced, on a read-only root file system, and faces a nearly full disk, a value of the maximum
- * size, or an upgrade of its installed files.
- */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
@@ -30,9 +25,14 @@ import {
   liveSkipReason,
   MemberProcess,
   type Place,
-  ROOT,
   temporaryFolder,
 } from '../../support/processes.ts';
+/**
+ * Optional work, such as a snapshot or backup, never crashes a member. Each member is unprivileged
+ * and niced, on a read-only root file system, and faces a nearly full disk, a value of the maximum
+ * size, or an upgrade of its installed files.
+ */
+import { ROOT } from '../../support/project.ts';
 import { comes, ctl, utl } from '../../support/self-healing.ts';
 import { until } from '../../support/until.ts';
 

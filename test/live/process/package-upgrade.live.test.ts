@@ -1,4 +1,5 @@
 /** An upgrade removes the installed files while a start waits. `confined.live.test.ts` covers a running member. */
+
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
@@ -7,7 +8,8 @@ import { writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { freePort, MemberProcess, ROOT, temporaryFolder } from '../../support/processes.ts';
+import { freePort, MemberProcess, temporaryFolder } from '../../support/processes.ts';
+import { ROOT } from '../../support/project.ts';
 import { comes, page } from '../../support/self-healing.ts';
 
 /** Copies the built package into `folder`, and launches the server from there. */

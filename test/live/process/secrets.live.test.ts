@@ -1,4 +1,5 @@
 /** What a process of ours shows of its passwords and its memory. Needs no etcd. */
+
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -11,10 +12,10 @@ import {
   freePort,
   MemberProcess,
   ownCommand,
-  ROOT,
   run,
   temporaryFolder,
 } from '../../support/processes.ts';
+import { ROOT } from '../../support/project.ts';
 import { comes, page, utl } from '../../support/self-healing.ts';
 
 const SECRET = /hunter|horse/;

@@ -1,6 +1,6 @@
 /** A small etcd client on @grpc/grpc-js, independent of our server's transport and codecs. */
-import { dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+
+import { join } from 'node:path';
 import {
   Client,
   type ClientDuplexStream,
@@ -9,11 +9,12 @@ import {
   type ServiceError,
 } from '@grpc/grpc-js';
 import protobuf from 'protobufjs';
+import { ROOT } from '../project.ts';
 import { trackClient } from './client-channels.ts';
 
 export type GrpcClient = Client;
 
-const PROTO = join(dirname(fileURLToPath(import.meta.url)), '../../../../proto');
+const PROTO = join(ROOT, 'proto');
 const root = new protobuf.Root();
 root.resolvePath = (_origin, target) => join(PROTO, target);
 root.loadSync(['rpc.proto', 'lock.proto', 'election.proto', 'health.proto']);

@@ -1,7 +1,9 @@
 /** Runs helm and kubectl against a test's API server, in a namespace that enforces `restricted`. */
+
 import assert from 'node:assert/strict';
 import { dirname, join } from 'node:path';
-import { ROOT, type RunResult, run } from '../processes.ts';
+import { type RunResult, run } from '../processes.ts';
+import { ROOT } from '../project.ts';
 import type { ApiServer } from './api-server.ts';
 import type { PodSpec } from './pod.ts';
 

@@ -3,12 +3,14 @@
  * read-only root, with its command, environment and volumes, in a network namespace. The "image" is
  * this machine's /usr and the build. Resource limits and seccomp are not applied.
  */
+
 import assert from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { chmodSync, chownSync, existsSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { ETCD_TS, type Place, ROOT, type RunResult, realTool, run } from '../processes.ts';
+import { ETCD_TS, type Place, type RunResult, realTool, run } from '../processes.ts';
+import { ROOT } from '../project.ts';
 import { until } from '../until.ts';
 
 interface Probe {

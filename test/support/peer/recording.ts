@@ -1,7 +1,8 @@
 /** Recordings of real members in `test/golden/rafthttp`. */
+
 import { readFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
+import { ROOT } from '../project.ts';
 
 export type RecordingName = 'msgapp' | 'message' | 'pipeline' | 'snapshot' | 'probing';
 
@@ -13,7 +14,6 @@ export interface Recording {
 }
 
 // Compiled tests run from `dist`, while the recordings stay in the source tree.
-const ROOT = join(dirname(fileURLToPath(import.meta.url)), '..', '..', '..', '..');
 
 export function recording(name: RecordingName): Recording {
   const path = join(ROOT, 'test', 'golden', 'rafthttp', `${name}.txt`);

@@ -1,15 +1,16 @@
 /**
  * Golden data directories and snapshots written by etcd, with the IDs and hashes that it reports.
  */
+
 import { readdirSync, readFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import type { ClusterId, LeaseId, MemberId } from '../../../src/base/ids.ts';
 import { SimDisks } from '../../sim/sim-disks.ts';
+import { ROOT } from '../project.ts';
 import { type EtcdLeft, writeFile } from './etcd-left.ts';
 
-const GOLDEN = join(dirname(fileURLToPath(import.meta.url)), '../../../../test/golden');
+const GOLDEN = join(ROOT, 'test/golden');
 
 export interface LeftByEtcd {
   readonly version: string;

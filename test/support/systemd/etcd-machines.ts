@@ -3,12 +3,14 @@
  * and the workstation of their operator. They share this machine's network, so the manual's
  * addresses are moved to the loopback interface, and its ports to free ones.
  */
+
 import assert from 'node:assert/strict';
 import { readFileSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { stepsOf } from '../guide.ts';
-import { etcdLine, freePort, ROOT, realTool, run, temporaryFolder } from '../processes.ts';
+import { etcdLine, freePort, realTool, run, temporaryFolder } from '../processes.ts';
+import { ROOT } from '../project.ts';
 import { SystemdMachine } from './systemd-machine.ts';
 
 const TIMEOUT_MS = 240_000;

@@ -1,7 +1,9 @@
 /** A whole Debian with systemd and its journal, in a container without a network. */
+
 import assert from 'node:assert/strict';
 import { dirname } from 'node:path';
-import { ROOT, type RunResult, realTool, run } from '../processes.ts';
+import { type RunResult, realTool, run } from '../processes.ts';
+import { ROOT } from '../project.ts';
 import { until } from '../until.ts';
 
 const TIMEOUT_MS = 120_000;

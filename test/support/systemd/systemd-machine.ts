@@ -6,7 +6,8 @@ import { cpSync, existsSync, mkdirSync, rmSync, symlinkSync, writeFileSync } fro
 import { dirname, join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { skipWithout } from '../prerequisites.ts';
-import { ROOT, type RunResult, run, temporaryFolder } from '../processes.ts';
+import { type RunResult, run, temporaryFolder } from '../processes.ts';
+import { ROOT } from '../project.ts';
 
 const BOOT = join(ROOT, 'test', 'support', 'systemd', 'boot.sh');
 

@@ -1,7 +1,8 @@
 /** Requests to the v2 API, with responses recorded from etcd (`test/golden/v2`). */
+
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { ROOT } from '../processes.ts';
+import { ROOT } from '../project.ts';
 
 interface CorpusAnswer {
   readonly status: number;

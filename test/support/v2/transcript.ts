@@ -1,7 +1,8 @@
 /** Commands of etcdctl with `ETCDCTL_API=2`, and what they printed (`test/golden/v2/etcdctl.txt`). */
+
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { ROOT } from '../processes.ts';
+import { ROOT } from '../project.ts';
 
 export interface Step {
   readonly command: string;

@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { join } from 'node:path';
 import { describe, it } from 'node:test';
+import { fileURLToPath } from 'node:url';
 import { processHost } from '../../../src/cli/command-host.ts';
+import { moduleUrl } from '../../support/project.ts';
 
-const PROGRAM = join(import.meta.dirname, '../../support/stub-member.js');
+const PROGRAM = fileURLToPath(moduleUrl('test/support/stub-member'));
 
 interface Member {
   readonly child: ChildProcess;

@@ -8,6 +8,7 @@ import {
   SharedRowsWriter,
 } from '../../../src/mvcc/shared-rows.ts';
 import { SeededRandom } from '../../sim/seeded-random.ts';
+import { moduleUrl } from '../../support/project.ts';
 
 const KEY = utf8Bytes('k');
 
@@ -96,7 +97,7 @@ describe('shared rows', () => {
   });
 
   it('MVCC-I9: a reader never sees a torn row while another thread writes continuously', async (t) => {
-    const workerData = new URL('../../../src/mvcc/shared-rows.js', import.meta.url).href;
+    const workerData = moduleUrl('src/mvcc/shared-rows').href;
     const worker = new Worker(WRITER, { eval: true, workerData });
     t.after(() => worker.terminate());
     const reader = new SharedRowsReader(

@@ -1,4 +1,5 @@
 /** The consoles of `npm run cluster` and of the Compose files. The live tests start the members. */
+
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -7,7 +8,7 @@ import { parse } from 'yaml';
 import { openUrls } from '../../../src/features/console/api/open-urls.ts';
 import { clusterPlan } from '../../../tools/local-cluster-plan.ts';
 import { load } from '../../support/config-sources.ts';
-import { ROOT } from '../../support/processes.ts';
+import { ROOT } from '../../support/project.ts';
 
 function planWith(...args: readonly string[]) {
   const { members, advice } = clusterPlan(args);

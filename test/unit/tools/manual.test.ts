@@ -1,10 +1,11 @@
 /** Checks the Markdown files against each other. */
+
 import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import { describe, it } from 'node:test';
 import { documentPaths } from '../../../tools/release/documents.ts';
-import { ROOT } from '../../support/processes.ts';
+import { ROOT } from '../../support/project.ts';
 
 const PAGES = [
   ...readdirSync(ROOT),

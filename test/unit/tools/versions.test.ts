@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { PRODUCT_VERSION } from '../../../src/member/cluster/release.ts';
 import { VERSIONED_FILES, withRelease, withVersion } from '../../../tools/release/versions.ts';
-import { ROOT } from '../../support/processes.ts';
+import { ROOT } from '../../support/project.ts';
 
 describe('setting the version', () => {
   for (const path of Object.keys(VERSIONED_FILES)) {

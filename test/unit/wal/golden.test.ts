@@ -1,9 +1,9 @@
 /** A data directory of etcd 3.5.30 after kill -9, with the WAL's trailing zeros removed. */
+
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { test } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { latin1 } from '../../../src/base/bytes.ts';
 import {
   Entry,
@@ -21,20 +21,14 @@ import { SnapshotFiles } from '../../../src/wal/snapshot-files.ts';
 import { validSnapshots } from '../../../src/wal/valid-snapshots.ts';
 import type { MemoryFileSystem } from '../../sim/memory-file-system.ts';
 import { RecordingLogger } from '../../support/fakes/recording-logger.ts';
+import { ROOT } from '../../support/project.ts';
 import { FIRST_SEGMENT, memoryFiles, WAL } from '../../support/wal-fixture.ts';
 
-const MEMBER = join(
-  projectRoot(dirname(fileURLToPath(import.meta.url))),
-  'test/golden/etcd-3.5.30/member',
-);
+const MEMBER = join(ROOT, 'test/golden/etcd-3.5.30/member');
 const SNAP = '/data/snap';
 const SNAPSHOT = '0000000000000002-0000000000000007.snap';
 const FIRST = { sequence: 0, firstIndex: 0 };
 const SEGMENT_BYTES = 64_000;
-
-function projectRoot(folder: string): string {
-  return readdirSync(folder).includes('package.json') ? folder : projectRoot(dirname(folder));
-}
 
 function goldenFiles(): MemoryFileSystem {
   const files = memoryFiles();

@@ -3,9 +3,11 @@
  * process share a database. The store keeps track of these readers, so that it can make them close
  * their handles before it closes.
  */
+
 import type { Worker } from 'node:worker_threads';
 import { BackendError } from '../../../base/ports/backend.ts';
 import { levelAddonFiles } from '../../platform/installed-files.ts';
+import { scriptUrl } from '../../platform/workers/script-url.ts';
 import { startThread, type ThreadScript } from '../../platform/workers/thread-start.ts';
 import { WorkerScript } from '../../platform/workers/worker-script.ts';
 import type { SharedStore, StoreReader } from '../shared-store.ts';
@@ -21,7 +23,7 @@ import {
  * The LevelDB addon must not have changed either: another copy of it would not know that this
  * process has the store open, and would write to the same files.
  */
-const SCRIPT = new WorkerScript(new URL('./job-worker.js', import.meta.url), levelAddonFiles());
+const SCRIPT = new WorkerScript(scriptUrl('job-worker', import.meta.url), levelAddonFiles());
 
 /** Up to this size, the main thread does a job in slices, for less CPU time than a thread's start. */
 export const SMALL_JOB_BYTES: number = 8 * 1024 * 1024;

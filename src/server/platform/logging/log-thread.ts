@@ -3,8 +3,10 @@
  * freeze the member at its next line; in the thread pool, a hung data disk would hide the lines that
  * report it.
  */
+
 import type { Worker } from 'node:worker_threads';
 import type { LogRotation } from '../../../member/config/log-rotation.ts';
+import { scriptUrl } from '../workers/script-url.ts';
 import { startThread } from '../workers/thread-start.ts';
 import { WorkerScript } from '../workers/worker-script.ts';
 import { logTimers } from './last-lines.ts';
@@ -28,7 +30,7 @@ export class LogThread {
   /** Rejects if the thread cannot start, or cannot open an output. */
   static async start(outputs: readonly string[], rotation?: LogRotation): Promise<LogThread> {
     const backlog = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
-    const script = new WorkerScript(new URL('./log-thread-worker.js', import.meta.url));
+    const script = new WorkerScript(scriptUrl('log-thread-worker', import.meta.url));
     const workerData: LogThreadData = { outputs, rotation, backlog };
     const worker = await startThread(script, { name: 'log', workerData, youngGenerationMb: 3 });
     worker.unref();

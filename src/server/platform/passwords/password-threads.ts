@@ -3,6 +3,7 @@
  * neither the event loop nor Node's thread pool. After a thread has failed no more are started, and
  * if none is left the main thread does the work.
  */
+
 import { availableParallelism } from 'node:os';
 import type { Worker } from 'node:worker_threads';
 import type { Logger } from '../../../base/ports/logger.ts';
@@ -10,11 +11,12 @@ import { type Bcrypt, PASSWORDS_WAITING_MAX } from '../../../member/authn/passwo
 import { callCancelled, ServerError } from '../../../member/cluster/server-error.ts';
 import type { Caller } from '../../../mvcc/index.ts';
 import { stopThread } from '../native-calls.ts';
+import { scriptUrl } from '../workers/script-url.ts';
 import { startThread } from '../workers/thread-start.ts';
 import { WorkerScript } from '../workers/worker-script.ts';
 import { type PasswordResult, type PasswordTask, runPasswordTask } from './password-tasks.ts';
 
-const SCRIPT = new WorkerScript(new URL('./password-worker.js', import.meta.url));
+const SCRIPT = new WorkerScript(scriptUrl('password-worker', import.meta.url));
 
 /** Small machines use fewer threads, to leave one CPU for other work. */
 const THREADS_MAX = 4;

@@ -3,10 +3,12 @@
  * from the page cache, so reads that are requested together go to the `reader` thread in batches.
  * The pool takes the others, and all of them until that thread runs.
  */
+
 import { isMainThread, type Worker } from 'node:worker_threads';
 import { messageOf } from '../../../base/error-text.ts';
 import { guarded } from '../../../base/guarded.ts';
 import { BackendError } from '../../../base/ports/backend.ts';
+import { scriptUrl } from '../workers/script-url.ts';
 import { startThread, type ThreadScript } from '../workers/thread-start.ts';
 import { WorkerScript } from '../workers/worker-script.ts';
 import {
@@ -30,7 +32,7 @@ let pinnedScript: WorkerScript | undefined;
 
 /** Notes the script's digest. A thread that runs a member calls this before an upgrade can replace the script. */
 export function pinReaderScript(): WorkerScript {
-  pinnedScript ??= new WorkerScript(new URL('./reader-thread-worker.js', import.meta.url));
+  pinnedScript ??= new WorkerScript(scriptUrl('reader-thread-worker', import.meta.url));
   return pinnedScript;
 }
 

@@ -2,13 +2,15 @@
  * Starts and stops the worker threads behind `WalThread`. Loading one takes longer than the rest of
  * a member's start, so a process that starts many members can keep idle workers for them.
  */
+
 import type { Worker } from 'node:worker_threads';
 import { stopThread } from '../native-calls.ts';
+import { scriptUrl } from '../workers/script-url.ts';
 import { startRequiredThread } from '../workers/thread-start.ts';
 import { WorkerScript } from '../workers/worker-script.ts';
 import { CommandQueue } from './command-queue.ts';
 
-const SCRIPT = new WorkerScript(new URL('./wal-thread-worker.js', import.meta.url));
+const SCRIPT = new WorkerScript(scriptUrl('wal-thread-worker', import.meta.url));
 /** Captured when the module loads, since the host of a library may install fake timers later. */
 const timers = { setTimeout, clearTimeout };
 /** Enough for a cluster of three. Each takes about 10 MB. */

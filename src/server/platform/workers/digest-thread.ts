@@ -1,3 +1,4 @@
+import { scriptUrl } from './script-url.ts';
 import { startThread } from './thread-start.ts';
 import { WorkerScript } from './worker-script.ts';
 
@@ -6,7 +7,7 @@ import { WorkerScript } from './worker-script.ts';
  * after any failure: the caller then reads the file itself, and gets the error if there is one.
  */
 export function sha256InThread(path: string, bytes: number): Promise<Uint8Array | undefined> {
-  const script = new WorkerScript(new URL('./digest-worker.js', import.meta.url));
+  const script = new WorkerScript(scriptUrl('digest-worker', import.meta.url));
   const plan = { name: 'digest', workerData: { path, bytes }, youngGenerationMb: 1 };
   return new Promise((resolve) => {
     const onExit = (): void => resolve(undefined);

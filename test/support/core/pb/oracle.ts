@@ -1,8 +1,9 @@
 /** protobufjs over our .proto files: a second opinion on names, numbers and bytes. */
+
 import { readdirSync } from 'node:fs';
-import { dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
 import protobuf from 'protobufjs';
+import { ROOT } from '../../project.ts';
 
 export interface Oracle {
   messageNames(): string[];
@@ -13,7 +14,7 @@ export interface Oracle {
 
 /** Reads proto/, with field names as they are written there. */
 export function loadOracle(): Oracle {
-  const folder = join(projectRoot(dirname(fileURLToPath(import.meta.url))), 'proto');
+  const folder = join(ROOT, 'proto');
   const root = new protobuf.Root();
   root.resolvePath = (_origin, target) => join(folder, target);
   root.loadSync(
@@ -35,8 +36,4 @@ function messageTypes(namespace: protobuf.NamespaceBase): protobuf.Type[] {
     if (!(item instanceof protobuf.Namespace)) return [];
     return item instanceof protobuf.Type ? [item, ...messageTypes(item)] : messageTypes(item);
   });
-}
-
-function projectRoot(folder: string): string {
-  return readdirSync(folder).includes('package.json') ? folder : projectRoot(dirname(folder));
 }

@@ -1,13 +1,16 @@
 /** Runs a scenario on a {@link Network}, and records it in the format of `test/golden/raft/README.md`. */
+
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
+import { pathToFileURL } from 'node:url';
 import { type Entry, EntryType, type Message, MessageType } from '../../../../src/pb/index.ts';
+import { ROOT } from '../../project.ts';
 import { names } from './entries.ts';
 import type { Member, MemberOptions } from './member.ts';
 import { Network } from './network.ts';
 import { SafetyChecker } from './safety-checker.ts';
 
-const GOLDEN = new URL('../../../../../test/golden/raft/', import.meta.url);
+const GOLDEN = pathToFileURL(`${ROOT}/test/golden/raft/`);
 const TYPE_NAMES = new Map<number, string>(
   Object.entries(MessageType).map(([name, type]) => [type, name]),
 );

@@ -4,10 +4,11 @@ import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { ETCD_VERSION, PRODUCT_VERSION } from '../../../../src/member/cluster/release.ts';
 import { buildText } from '../../../../src/server/platform/build-facts.ts';
+import { ROOT } from '../../../support/project.ts';
 
 describe('version', () => {
   it('PRODUCT_VERSION matches package.json', () => {
-    const path = join(import.meta.dirname, '../../../../../package.json');
+    const path = join(ROOT, 'package.json');
     const { version } = JSON.parse(readFileSync(path, 'utf8')) as { version: string };
     assert.equal(PRODUCT_VERSION, version);
   });

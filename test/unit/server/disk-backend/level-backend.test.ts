@@ -1,4 +1,5 @@
 /** Tests what LevelDB adds to the backend contract: files, locks between processes, corruption. */
+
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { cp, mkdtemp, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises';
@@ -15,6 +16,7 @@ import { LevelBackend } from '../../../../src/server/disk-backend/level-backend.
 import type { Db } from '../../../../src/server/disk-backend/level-views.ts';
 import { PackedBackend } from '../../../../src/server/disk-backend/rows/packed-backend.ts';
 import { SeededRandom } from '../../../sim/seeded-random.ts';
+import { moduleUrl } from '../../../support/project.ts';
 
 function hasCode(code: BackendErrorCode): (error: unknown) => boolean {
   return (error) => error instanceof BackendError && error.code === code;
@@ -193,7 +195,7 @@ describe('LevelDB backend: open', () => {
 
   test('already open in another process -> BACKEND_LOCKED with the path', async (t) => {
     const directory = await temporaryDirectory(t);
-    const module = new URL('../../../../src/server/disk-backend/level-backend.js', import.meta.url);
+    const module = moduleUrl('src/server/disk-backend/level-backend');
     const script = `
       const { LevelBackend } = await import(${JSON.stringify(module.href)});
       await LevelBackend.open(${JSON.stringify(directory)}, 'create');

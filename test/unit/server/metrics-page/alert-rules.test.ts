@@ -1,6 +1,8 @@
 /** Compares the Prometheus rules with the metrics that a member exports, and with the manual. */
+
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { parse } from 'yaml';
 import type { Backups } from '../../../../src/features/backup/backups.ts';
@@ -10,13 +12,14 @@ import { selfHealingSeries } from '../../../../src/features/self-healing/wiring/
 import type { RateLimiter } from '../../../../src/member/api/rate-limit/rate-limiter.ts';
 import { limitSeries, reloadSeries } from '../../../../src/server/metrics-page/reload-series.ts';
 import { OWN, SERVED } from '../../../support/metrics/expected-metrics.ts';
+import { ROOT } from '../../../support/project.ts';
 
 interface RuleFile {
   readonly groups: readonly { readonly rules: readonly { alert: string; expr: string }[] }[];
 }
 
 function textOf(path: string): string {
-  return readFileSync(new URL(`../../../../../${path}`, import.meta.url), 'utf8');
+  return readFileSync(join(ROOT, path), 'utf8');
 }
 
 const RULES = (parse(textOf('contrib/helm/etcd-ts/files/alerts.yaml')) as RuleFile).groups.flatMap(

@@ -1,12 +1,11 @@
 /** Compares the list of absent series in the documentation with the one that the tests use. */
+
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { LACKING } from '../../../support/metrics/expected-metrics.ts';
-
-const ROOT = join(dirname(fileURLToPath(import.meta.url)), '..', '..', '..', '..', '..');
+import { ROOT } from '../../../support/project.ts';
 
 describe('docs/monitoring.md', () => {
   it('lists exactly the etcd metrics that are not exported', () => {

@@ -6,10 +6,10 @@ import { it, type TestContext } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { libcFunction } from '../../../../src/server/platform/libc.ts';
 import { temporaryFolder } from '../../../support/processes.ts';
+import { moduleUrl, ROOT } from '../../../support/project.ts';
 
 const skip = libcFunction('int getpid()') === undefined && 'needs glibc and Koffi';
-const module = (name: string) =>
-  JSON.stringify(new URL(`../../../../src/server/platform/${name}.js`, import.meta.url));
+const module = (name: string) => JSON.stringify(moduleUrl(`src/server/platform/${name}`));
 
 /** Runs a program whose thread runs `work`, and which runs `stop` 50 ms after the thread has begun. */
 function run(t: TestContext, work: string, stop: string) {
@@ -85,7 +85,7 @@ it('the exit listener is removed with the last thread', { skip }, (t) =>
 );
 
 it('only native-calls.ts terminates a thread', () => {
-  const root = new URL('../../../../../src/', import.meta.url);
+  const root = pathToFileURL(`${ROOT}/src/`);
   const callers = readdirSync(root, { recursive: true, encoding: 'utf8' }).filter(
     (path) =>
       path.endsWith('.ts') &&

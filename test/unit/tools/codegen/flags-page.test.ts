@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { FLAG_NAMES } from '../../../../src/member/config/flag-table.ts';
 import { FLAGS_PAGE, flagsPage } from '../../../../tools/codegen/flags-page.ts';
-import { ROOT } from '../../../support/processes.ts';
+import { ROOT } from '../../../support/project.ts';
 
 function cellsOf(name: string): string[] {
   const row =

@@ -29,7 +29,7 @@ import {
   FEED_CHANGES_MAX,
   Feed,
 } from '../../../../../src/features/console/front-end/pages/watch/feed.ts';
-import { ROOT } from '../../../../support/processes.ts';
+import { ROOT } from '../../../../support/project.ts';
 
 const source = (path: string): string =>
   readFileSync(`${ROOT}/src/features/console/front-end/${path}`, 'utf8');

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import {
   CONDITION_NAMES,
@@ -10,10 +11,11 @@ import { memberHealth } from '../../../../../src/server/http/health.ts';
 import { monitoringHandler } from '../../../../../src/server/http/monitoring-routes.ts';
 import { SimMember } from '../../../../sim/sim-member.ts';
 import { RecordingLogger } from '../../../../support/fakes/recording-logger.ts';
+import { ROOT } from '../../../../support/project.ts';
 import { FakeUnaryCall } from '../../../../support/server/fake-calls.ts';
 import { ServedHttp } from '../../../../support/server/served-http.ts';
 
-const MANUAL = new URL('../../../../../../docs/monitoring.md', import.meta.url);
+const MANUAL = join(ROOT, 'docs/monitoring.md');
 
 /** The cells of the manual's row for a condition, after its name and meaning. */
 function documented(name: string): string[] {

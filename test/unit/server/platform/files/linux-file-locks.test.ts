@@ -7,10 +7,9 @@ import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { LevelBackend } from '../../../../../src/server/disk-backend/level-backend.ts';
 import { linuxFileLocks } from '../../../../../src/server/platform/files/linux-file-locks.ts';
+import { moduleUrl } from '../../../../support/project.ts';
 
-const BACKEND = fileURLToPath(
-  new URL('../../../../../src/server/disk-backend/level-backend.js', import.meta.url),
-);
+const BACKEND = fileURLToPath(moduleUrl('src/server/disk-backend/level-backend'));
 const HOLDER = `
   const { LevelBackend } = await import(${JSON.stringify(BACKEND)});
   await LevelBackend.open(process.argv[1], 'create');

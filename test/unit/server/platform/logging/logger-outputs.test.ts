@@ -12,6 +12,7 @@ import {
   PIPE_WAITS_MAX,
   PipeOutput,
 } from '../../../../../src/server/platform/logging/logger-outputs.ts';
+import { moduleUrl } from '../../../../support/project.ts';
 import { until } from '../../../../support/until.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'etcd-ts-log-'));
@@ -52,7 +53,7 @@ describe('logger-outputs: files', () => {
   });
 
   it('no outputs: the log is discarded', () => {
-    const module = new URL('../../../../../src/server/platform/logging/logger.js', import.meta.url);
+    const module = moduleUrl('src/server/platform/logging/logger');
     const printed = (logOutputs: string[]): string => {
       const options = JSON.stringify({ ...PLAIN, logOutputs });
       const script = `import('${module.href}').then(async (m) => (await m.openLogger(${options})).info('line'))`;

@@ -3,9 +3,10 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { describe, it } from 'node:test';
 import { REDUCER_DEADLINE_S } from '../../../../../src/server/platform/memory/v8-flags.ts';
-import { ROOT, run } from '../../../../support/processes.ts';
+import { run } from '../../../../support/processes.ts';
+import { moduleUrl, ROOT } from '../../../../support/project.ts';
 
-const MODULE = new URL('../../../../../src/server/platform/memory/v8-flags.js', import.meta.url);
+const MODULE = moduleUrl('src/server/platform/memory/v8-flags');
 const MAJOR = Number.parseInt(process.versions.node, 10);
 
 describe('V8 flags', () => {

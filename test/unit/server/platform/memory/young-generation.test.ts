@@ -1,12 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { run } from '../../../../support/processes.ts';
+import { moduleUrl } from '../../../../support/project.ts';
 
 const MIB = 2 ** 20;
-const MODULE = new URL(
-  '../../../../../src/server/platform/memory/young-generation.js',
-  import.meta.url,
-);
+const MODULE = moduleUrl('src/server/platform/memory/young-generation');
 
 /**
  * The size at which the young generation settles in a process whose new objects survive. It is

@@ -3,11 +3,9 @@ import { once } from 'node:events';
 import { getPriority } from 'node:os';
 import { it } from 'node:test';
 import { Worker } from 'node:worker_threads';
+import { moduleUrl } from '../../../../support/project.ts';
 
-const MODULE = new URL(
-  '../../../../../src/server/platform/workers/thread-priority.js',
-  import.meta.url,
-);
+const MODULE = moduleUrl('src/server/platform/workers/thread-priority');
 
 it('thread priority: increments add up to at most 19, in the calling thread alone', async () => {
   const before = getPriority();

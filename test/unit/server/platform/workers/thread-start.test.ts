@@ -12,6 +12,7 @@ import {
 } from '../../../../../src/server/platform/workers/thread-start.ts';
 import { WorkerScript } from '../../../../../src/server/platform/workers/worker-script.ts';
 import { temporaryFolder } from '../../../../support/processes.ts';
+import { moduleUrl } from '../../../../support/project.ts';
 
 const SOURCE = `const { parentPort } = require('node:worker_threads');
   parentPort.once('message', () => parentPort.postMessage('ran'));
@@ -85,9 +86,7 @@ describe('startThread', () => {
   ]) {
     it(`${limit} -> a thread starts with ${enough} MiB left, and the process survives with ${scarce}`, (t) => {
       const module = (name: string) =>
-        JSON.stringify(
-          new URL(`../../../../../src/server/platform/workers/${name}.js`, import.meta.url),
-        );
+        JSON.stringify(moduleUrl(`src/server/platform/workers/${name}`));
       const program = `
         import { execFileSync } from 'node:child_process';
         import { readFileSync } from 'node:fs';

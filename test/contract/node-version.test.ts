@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
-import { ROOT, run } from '../../../support/processes.ts';
+import { run } from '../support/processes.ts';
+import { ROOT } from '../support/project.ts';
 
 describe('node-version', () => {
   for (const file of [
@@ -26,7 +27,7 @@ describe('node-version', () => {
       ['node-version', 'signals'].map((name) => `src/server/platform/${name}`),
     );
     for (const file of files) {
-      const url = new URL(`../../../../${file}.js`, import.meta.url);
+      const url = `${ROOT}/dist/${file}.js`;
       const code = readFileSync(url, 'utf8').replace(/\/\*[\s\S]*?\*\/|\/\/.*/g, '');
       assert.doesNotMatch(code, /\?\?|\?\.[a-z([]|^await|#[a-z]/m, file);
     }
