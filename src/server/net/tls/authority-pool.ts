@@ -9,10 +9,7 @@ export class AuthorityPool {
     for (const certificate of certificates) {
       if (this.#all.has(certificate.der)) continue;
       this.#all.add(certificate.der);
-      const { subject } = certificate;
-      const sameName = this.#bySubject.get(subject);
-      if (sameName === undefined) this.#bySubject.set(subject, [certificate]);
-      else sameName.push(certificate);
+      this.#bySubject.getOrInsert(certificate.subject, []).push(certificate);
     }
   }
 

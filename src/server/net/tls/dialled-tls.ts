@@ -69,9 +69,7 @@ export function dialTls(to: ConnectionOptions, rules: DialRules): TLSSocket {
 
 function secureContextOf(options: SecureContextOptions): SecureContext {
   // Give OpenSSL no CAs, so that only `verifyServer` can accept a certificate.
-  const context = contexts.get(options) ?? createSecureContext({ ...options, ca: [] });
-  contexts.set(options, context);
-  return context;
+  return contexts.getOrInsertComputed(options, () => createSecureContext({ ...options, ca: [] }));
 }
 
 /**

@@ -1,7 +1,6 @@
 /**
  * Parses the certificate fields (RFC 5280 section 4) that Go's `crypto/x509` uses for verification.
- * Node's X509Certificate does not expose raw names, path lengths, key identifiers, name
- * constraints, or which extensions are critical.
+ * Node's X509Certificate lists the extensions, but does not decode their values.
  */
 import type { X509Certificate } from 'node:crypto';
 import { type AlternativeNames, alternativeNames } from './alternative-names.ts';
@@ -23,14 +22,8 @@ export interface ParsedCertificate {
   readonly x509: X509Certificate;
   /** The whole certificate. */
   readonly der: string;
-  /** 1, 2 or 3. */
-  readonly version: number;
   readonly issuer: string;
   readonly subject: string;
-  /** SubjectPublicKeyInfo: the public key and its algorithm. */
-  readonly publicKeyInfo: string;
-  /** The signature's AlgorithmIdentifier, including parameters, in hex. */
-  readonly signedBy: string;
   readonly notBeforeMs: number;
   readonly notAfterMs: number;
   readonly extensions: Extensions;
@@ -57,65 +50,32 @@ export interface Extensions {
 }
 
 const CONTEXT_0 = 0x80;
-const CONSTRUCTED_0 = 0xa0;
-const CONSTRUCTED_3 = 0xa3;
 /** Bit 5 of the key usages, counted from the left. */
 const KEY_CERT_SIGN = 0x04;
 
 /** Throws TLS_DER if the certificate or a supported extension is malformed. */
 export function parseCertificate(x509: X509Certificate): ParsedCertificate {
-  const der = x509.raw;
-  const [signed] = elementsIn(der, expect(SEQUENCE, elementAt(der, 0, der.length)));
-  const fields = elementsIn(der, expect(SEQUENCE, signed));
-  const version = fields[0]?.tag === CONSTRUCTED_0 ? fields.shift() : undefined;
-  const [serial, signature, issuer, , subject, key, ...more] = fields;
   // Go rejects negative serial numbers too.
-  if ((der[expect(INTEGER, serial).start] ?? 0x80) >= 0x80) throw malformed();
-  const rawSequence = (
-    element: DerElement | undefined,
-    encoding: BufferEncoding = 'latin1',
-  ): string => {
-    const { at, end } = expect(SEQUENCE, element);
-    return der.toString(encoding, at, end);
-  };
-  const extensions = more.find(({ tag }) => tag === CONSTRUCTED_3);
+  if (x509.serialNumber.startsWith('-')) throw malformed();
   return {
     x509,
-    der: der.toString('latin1'),
-    version: version === undefined ? 1 : (der[version.end - 1] ?? 0) + 1,
-    signedBy: rawSequence(signature, 'hex'),
-    issuer: rawSequence(issuer),
-    subject: rawSequence(subject),
-    publicKeyInfo: rawSequence(key),
+    der: x509.raw.toString('latin1'),
+    issuer: x509.issuerName.raw.toString('latin1'),
+    subject: x509.subjectName.raw.toString('latin1'),
     notBeforeMs: Date.parse(x509.validFrom),
     notAfterMs: Date.parse(x509.validTo),
-    extensions: readExtensions(der, extensions),
+    extensions: readExtensions(x509),
   };
 }
 
-interface Extension {
-  readonly isCritical: boolean;
-  readonly value: Buffer;
-}
-
-function readExtensions(der: Buffer, list: DerElement | undefined): Extensions {
-  const all = new Map<string, Extension>();
-  if (list !== undefined) {
-    const [sequence] = elementsIn(der, list);
-    for (const element of elementsIn(der, expect(SEQUENCE, sequence))) {
-      const parts = elementsIn(der, expect(SEQUENCE, element));
-      const [id, second] = parts;
-      const value = expect(OCTET_STRING, parts.at(-1));
-      // Duplicate extensions are ambiguous, and Go rejects them too.
-      if (id === undefined || all.has(hex(der, id))) throw malformed();
-      const isCritical = second?.tag === BOOLEAN && der[second.start] !== 0;
-      all.set(hex(der, id), { isCritical, value: der.subarray(value.start, value.end) });
-    }
-  }
+function readExtensions({ extensions }: X509Certificate): Extensions {
+  const all = new Map(extensions.map((extension) => [extension.oid, extension]));
+  // Duplicate extensions are ambiguous, and Go rejects them too.
+  if (all.size < extensions.length) throw malformed();
   const value = (id: string): Buffer | undefined => all.get(id)?.value;
   const names = value(ID.alternativeNames);
   const constraints = nameConstraints(value(ID.nameConstraints));
-  const hasUnsupported = [...all].some(([id, { isCritical }]) => isCritical && !KNOWN.has(id));
+  const hasUnsupported = extensions.some(({ oid, critical }) => critical && !KNOWN.has(oid));
   return {
     ...readBasicConstraints(value(ID.basicConstraints)),
     maySignCertificates: maySignCertificates(value(ID.keyUsage)),
@@ -129,25 +89,24 @@ function readExtensions(der: Buffer, list: DerElement | undefined): Extensions {
   };
 }
 
-/** Extension OIDs in hex: `id-ce` (2.5.29) followed by the extension's number. */
 const ID = {
-  subjectKeyId: '551d0e',
-  keyUsage: '551d0f',
-  alternativeNames: '551d11',
-  basicConstraints: '551d13',
-  nameConstraints: '551d1e',
-  authorityKeyId: '551d23',
-  policyConstraints: '551d24',
-  extendedKeyUsage: '551d25',
+  subjectKeyId: '2.5.29.14',
+  keyUsage: '2.5.29.15',
+  alternativeNames: '2.5.29.17',
+  basicConstraints: '2.5.29.19',
+  nameConstraints: '2.5.29.30',
+  authorityKeyId: '2.5.29.35',
+  policyConstraints: '2.5.29.36',
+  extendedKeyUsage: '2.5.29.37',
 } as const;
 
 /** Extensions that may be critical: those in `ID`, and some that need no verification. */
 const KNOWN: ReadonlySet<string> = new Set([
   ...Object.values(ID),
-  '551d1f', // CRL distribution points
-  '551d20', // policies, which matter only where one is required
-  '551d21',
-  '551d36',
+  '2.5.29.31', // CRL distribution points
+  '2.5.29.32', // policies, which matter only where one is required
+  '2.5.29.33',
+  '2.5.29.54',
 ]);
 
 function readBasicConstraints(

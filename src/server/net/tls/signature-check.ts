@@ -10,21 +10,21 @@ interface Algorithm {
   readonly insecure?: string;
 }
 
-/** Signature algorithms by their OID in hex. */
+/** Signature algorithms by their OID. */
 const ALGORITHMS: ReadonlyMap<string, Algorithm> = new Map<string, Algorithm>([
-  ['2a864886f70d010104', { key: 'RSA', insecure: 'MD5-RSA' }],
-  ['2a864886f70d010105', { key: 'RSA', insecure: 'SHA1-RSA' }],
-  ['2a864886f70d01010b', { key: 'RSA' }],
-  ['2a864886f70d01010c', { key: 'RSA' }],
-  ['2a864886f70d01010d', { key: 'RSA' }],
-  ['2a8648ce3d0401', { key: 'ECDSA', insecure: 'ECDSA-SHA1' }],
-  ['2a8648ce3d040302', { key: 'ECDSA' }],
-  ['2a8648ce3d040303', { key: 'ECDSA' }],
-  ['2a8648ce3d040304', { key: 'ECDSA' }],
-  ['2b6570', { key: 'Ed25519' }],
+  ['1.2.840.113549.1.1.4', { key: 'RSA', insecure: 'MD5-RSA' }],
+  ['1.2.840.113549.1.1.5', { key: 'RSA', insecure: 'SHA1-RSA' }],
+  ['1.2.840.113549.1.1.11', { key: 'RSA' }],
+  ['1.2.840.113549.1.1.12', { key: 'RSA' }],
+  ['1.2.840.113549.1.1.13', { key: 'RSA' }],
+  ['1.2.840.10045.4.1', { key: 'ECDSA', insecure: 'ECDSA-SHA1' }],
+  ['1.2.840.10045.4.3.2', { key: 'ECDSA' }],
+  ['1.2.840.10045.4.3.3', { key: 'ECDSA' }],
+  ['1.2.840.10045.4.3.4', { key: 'ECDSA' }],
+  ['1.3.101.112', { key: 'Ed25519' }],
 ]);
 
-const RSA_PSS = '2a864886f70d01010a';
+const RSA_PSS = '1.2.840.113549.1.1.10';
 /** SHA-256, SHA-384 or SHA-512 for both the message and MGF1, and a salt of the digest's length. */
 const PSS_PARAMETERS =
   /^30..a0..30..060960864801650304020(?<hash>[123])(?:0500)?a1..30..06092a864886f70d01010830..060960864801650304020\k<hash>(?:0500)?a2030201(?<salt>..)$/;
@@ -54,7 +54,7 @@ export function signatureProblem(
 ): string | undefined {
   const { isCa, maySignCertificates } = issuer.extensions;
   // X.509 v1 and v2 have no basicConstraints extension to mark a CA.
-  const isLegacy = isCa === undefined && issuer.version < 3;
+  const isLegacy = isCa === undefined && issuer.x509.version < 3;
   if (!(isCa === true || isLegacy) || !maySignCertificates) {
     return 'x509: invalid signature: parent certificate cannot sign this kind of certificate';
   }
@@ -73,12 +73,10 @@ export function signatureProblem(
   return certificate.x509.verify(issuer.x509.publicKey) ? undefined : VERIFICATION_ERRORS[key.kind];
 }
 
-function algorithmOf({ signedBy }: ParsedCertificate): Algorithm | undefined {
-  // A SEQUENCE of the OID and its parameters, all with one-byte lengths.
-  const idEnd = 8 + Number.parseInt(signedBy.slice(6, 8), 16) * 2;
-  const id = signedBy.slice(8, idEnd);
-  if (id !== RSA_PSS) return ALGORITHMS.get(id);
-  const { hash = '', salt } = PSS_PARAMETERS.exec(signedBy.slice(idEnd))?.groups ?? {};
+function algorithmOf({ x509 }: ParsedCertificate): Algorithm | undefined {
+  const { oid, parameters } = x509.signature.algorithm;
+  if (oid !== RSA_PSS) return ALGORITHMS.get(oid);
+  const { hash = '', salt } = PSS_PARAMETERS.exec(parameters?.toHex() ?? '')?.groups ?? {};
   return SALTS[hash] === salt && salt !== undefined ? { key: 'RSA' } : undefined;
 }
 

@@ -86,7 +86,14 @@ export function isAllowed(
 
 /** The common name of a certificate: the last of several, as in Go; empty for none. */
 export function commonName(certificate: X509Certificate): string {
-  const names: unknown = certificate.toLegacyObject().subject.CN;
-  const last: unknown = Array.isArray(names) ? names.at(-1) : names;
-  return typeof last === 'string' ? last : '';
+  return subjectValues(certificate, COMMON_NAME).at(-1) ?? '';
+}
+
+const COMMON_NAME = '2.5.4.3';
+
+/** The values of the subject's attributes with this OID, in the certificate's order. */
+export function subjectValues({ subjectName }: X509Certificate, oid: string): string[] {
+  return subjectName.rdns
+    .flat()
+    .flatMap((one) => (one.oid === oid && typeof one.value === 'string' ? [one.value] : []));
 }

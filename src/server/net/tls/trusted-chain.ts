@@ -13,7 +13,13 @@ import { AuthorityPool } from './authority-pool.ts';
 import { forbiddenName } from './name-constraints.ts';
 import { type ParsedCertificate, parseCertificate } from './parsed-certificate.ts';
 import { keyProblem, signatureProblem } from './signature-check.ts';
-import { commonName, isValidFor, notValidFor, subjectNames } from './subject-names.ts';
+import {
+  commonName,
+  isValidFor,
+  notValidFor,
+  subjectNames,
+  subjectValues,
+} from './subject-names.ts';
 import { ALERTS, CertificateError } from './tls-error.ts';
 
 export interface TrustRules {
@@ -29,6 +35,7 @@ export interface TrustRules {
 export const SIGNATURE_CHECKS_MAX = 100;
 
 /** Extended key usage OIDs, in hex. */
+const ORGANIZATION = '2.5.4.10';
 const ANY_USAGE = '551d2500';
 const USAGES = { server: '2b06010505070301', client: '2b06010505070302' } as const;
 
@@ -210,8 +217,7 @@ function goTime(ms: number): string {
 
 /** The suffix of Go's "unknown authority" error that says why a candidate CA was rejected. */
 function candidateHint(problem: string, { x509 }: ParsedCertificate): string {
-  const { O: organization } = x509.toLegacyObject().subject as { readonly O?: string | string[] };
-  const names = [commonName(x509), [organization ?? ''].flat()[0]];
+  const names = [commonName(x509), subjectValues(x509, ORGANIZATION)[0]];
   const name = names.find(Boolean) ?? `serial:${BigInt(`0x${x509.serialNumber}`)}`;
   return (
     ` (possibly because of ${quoted(problem)} while trying to verify ` +
@@ -220,14 +226,11 @@ function candidateHint(problem: string, { x509 }: ParsedCertificate): string {
 }
 
 /** Whether the chain already contains this CA, even as a different certificate. Prevents cycles. */
-function isInChain(
-  chain: Chain,
-  { subject, publicKeyInfo, extensions }: ParsedCertificate,
-): boolean {
+function isInChain(chain: Chain, { subject, x509, extensions }: ParsedCertificate): boolean {
   return chain.some(
     (cert) =>
       cert.subject === subject &&
-      cert.publicKeyInfo === publicKeyInfo &&
+      cert.x509.publicKey.equals(x509.publicKey) &&
       cert.extensions.names?.encoded === extensions.names?.encoded,
   );
 }
