@@ -12,14 +12,15 @@ describe('node-version', () => {
     'tools/commands/etcd-ts.js',
     'tools/commands/etcdutl-ts.js',
   ]) {
-    it(`${file} on Node.js 25 -> exit code 1, and the version that it needs`, async () => {
-      const script = `
-        Object.defineProperty(process.versions, 'node', { value: '25.9.0' });
+    for (const version of ['25.20.0', '26.9.0', '26.13.0'])
+      it(`${file} on Node.js ${version} -> exit code 1, and the version that it needs`, async () => {
+        const script = `
+        Object.defineProperty(process.versions, 'node', { value: '${version}' });
         require(${JSON.stringify(`${ROOT}/${file}`)});`;
-      const { code, stderr } = await run(process.execPath, ['-e', script]);
-      assert.equal(code, 1);
-      assert.match(stderr, /\betcd(utl)?-ts needs Node\.js 26 or later, but .*\.$/m);
-    });
+        const { code, stderr } = await run(process.execPath, ['-e', script]);
+        assert.equal(code, 1);
+        assert.match(stderr, /\betcd(utl)?-ts needs Node\.js 26\.14 or later, but .*\.$/m);
+      });
   }
 
   it('the files loaded before the version check use only syntax that old Node can parse', () => {

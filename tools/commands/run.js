@@ -11,8 +11,9 @@ function fail(message) {
  * `--ignore-scripts` it installs, but builds nothing.
  */
 function run(command) {
-  if (Number.parseInt(process.versions.node, 10) < 26) {
-    fail(`${command} needs Node.js 26 or later, but ${process.execPath} is ${process.version}.`);
+  const [major, minor] = process.versions.node.split('.').map(Number);
+  if (major < 26 || (major === 26 && minor < 14)) {
+    fail(`${command} needs Node.js 26.14 or later, but ${process.execPath} is ${process.version}.`);
     return;
   }
   const built = join(__dirname, `../../dist/bin/${command}.js`);

@@ -5,12 +5,14 @@
 
 /** The oldest version of Node that `package.json` allows. */
 const MAJOR_MIN = 26;
+const MINOR_MIN = 14;
 
 /** The error message if Node is too old, else undefined. */
 export function tooOldText(program: string): string | undefined {
-  if (Number.parseInt(process.versions.node, 10) >= MAJOR_MIN) return undefined;
+  const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
+  if (major > MAJOR_MIN || (major === MAJOR_MIN && minor >= MINOR_MIN)) return undefined;
   const found = `${process.execPath} is ${process.version}`;
-  return `${program} needs Node.js ${MAJOR_MIN} or later, but ${found}.`;
+  return `${program} needs Node.js ${MAJOR_MIN}.${MINOR_MIN} or later, but ${found}.`;
 }
 
 /** If Node is too old, prints the required version to stderr and returns false. */
