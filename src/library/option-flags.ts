@@ -7,7 +7,7 @@ import { loadConfig, type RunInvocation } from '../member/config/load-config.ts'
 import { nearestName } from '../member/config/nearest-name.ts';
 import { findDefaultHost } from '../server/platform/dns/default-host.ts';
 import type { FlagOptions } from './flag-options.ts';
-import { IGNORED_OPTIONS, OPTION_FLAGS } from './option-names.ts';
+import { OPTION_FLAGS } from './option-names.ts';
 
 /** Reads no environment variable. Rejects with ConfigError, whose message includes any hint. */
 export async function loadOptions(options: FlagOptions): Promise<RunInvocation> {
@@ -32,7 +32,6 @@ export async function loadOptions(options: FlagOptions): Promise<RunInvocation> 
 }
 
 function argumentsOf(name: string, value: unknown): string[] {
-  if (IGNORED_OPTIONS.has(name)) return [];
   const flag = OPTION_FLAGS.get(name);
   if (flag === undefined) {
     const meant = nearestName(name, OPTION_FLAGS.keys());

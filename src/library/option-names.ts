@@ -9,9 +9,6 @@ function isOption(flag: FlagName): boolean {
   return FLAGS[flag].ignored === undefined && !COMMAND_LINE_ONLY.test(flag);
 }
 
-/** Options of earlier releases that have lost their effect. A program that sets one must still start. */
-export const IGNORED_OPTIONS: ReadonlySet<string> = new Set(['residentReads']);
-
 /** The flag of each option. `npm run generate` writes `flag-options.ts` from this. */
 export const OPTION_FLAGS: ReadonlyMap<string, FlagName> = new Map(
   FLAG_NAMES.filter(isOption).map((flag) => [

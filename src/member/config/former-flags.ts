@@ -26,7 +26,6 @@ const IGNORED_FLAGS: Readonly<Partial<Record<FormerFlagName, string>>> = {
   'peer-bind-addr': 'use --listen-peer-urls',
   peers: 'use --initial-cluster',
   'peers-file': 'use --initial-cluster',
-  'resident-reads': 'values are cached in memory, and other threads read the rest; remove it',
 };
 
 /**

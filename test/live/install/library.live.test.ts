@@ -121,11 +121,6 @@ describe('startEtcd', () => {
     assert.deepEqual(readdirSync(temporary), []);
   });
 
-  it('starts with an option that has lost its effect', async () => {
-    const options: object = { residentReads: 'off' };
-    await (await startEtcd(options)).stop();
-  });
-
   it('LIBRARY-I2 has logged its last line when `stop` resolves', async () => {
     const lines: string[] = [];
     const listeners = process.listenerCount('exit');

@@ -1,4 +1,4 @@
-/** Legacy flags that etcd had up to 3.3, or that etcd-ts has removed, with their value types and YAML keys. */
+/** Legacy flags that etcd had up to 3.3, with their value types and YAML keys. */
 import { bool, commaStrings, type Kind, text } from '../kinds.ts';
 
 interface FormerFlag {
@@ -22,7 +22,6 @@ export const FORMER_FLAGS = {
   'peer-ca-file': { kind: text, yaml: 'peer-transport-security.ca-file' },
   peers: { kind: text, yaml: false },
   'peers-file': { kind: text, yaml: false },
-  'resident-reads': { kind: text },
 } as const satisfies Readonly<Record<string, FormerFlag>>;
 
 export type FormerFlagName = keyof typeof FORMER_FLAGS;

@@ -232,7 +232,6 @@ const FORMER_FLAGS = [
   'peer-ca-file',
   'peers',
   'peers-file',
-  'resident-reads',
 ];
 
 describe('flag-table', () => {

@@ -183,18 +183,6 @@ describe('former-flags: v2 proxy', () => {
   });
 });
 
-it('--resident-reads as a flag, a variable or a YAML key -> loads, with one warning', async () => {
-  for (const { notices } of [
-    await load({ argv: ['--resident-reads', 'on'] }),
-    await load({ env: { ETCD_RESIDENT_READS: 'auto' } }),
-    await loadYaml('resident-reads: auto\n'),
-    await loadYaml('resident-reads: "on"\n'),
-  ]) {
-    const warnings = warningsOf(notices).filter((text) => /resident/i.test(text));
-    assert.match(warnings.join('\n'), /^--resident-reads has no effect: .*remove it$/);
-  }
-});
-
 describe('former-flags: YAML', () => {
   const YAML = `
 name: 'one'
