@@ -1,8 +1,5 @@
 /** Base64 decoding that accepts and rejects the same input as Go's decoder. */
 
-import { decodeBase64 } from './built-ins.ts';
-import { fromLatin1 } from './bytes.ts';
-
 const DIGITS_RUN = /^[A-Za-z0-9+/]*/;
 
 /**
@@ -12,7 +9,7 @@ const DIGITS_RUN = /^[A-Za-z0-9+/]*/;
 export function fromBase64(text: string): Uint8Array | undefined {
   const digits = text.replace(/[\r\n]/g, '');
   const isValid = digits.length % 4 === 0 && badBase64At(digits) < 0;
-  return isValid ? fromLatin1(decodeBase64(digits)) : undefined;
+  return isValid ? Uint8Array.fromBase64(digits) : undefined;
 }
 
 /**

@@ -1,5 +1,4 @@
 /** Operations on byte strings. The deterministic core uses `Uint8Array`, never Node's `Buffer`. */
-import { utf8Decoder, utf16Decoder } from './built-ins.ts';
 import { highHalf, lowHalf } from './halves.ts';
 
 /** The empty byte string, shared. */
@@ -7,9 +6,11 @@ export const EMPTY_BYTES: Uint8Array = new Uint8Array(0);
 
 /** From this length on, comparing words repays the two views that it needs. */
 const WORDWISE_BYTES_MIN = 256;
-/** From this length on, a decoder is faster than `String.fromCharCode`. */
-const DECODED_BYTES_MIN = 96;
-const ASCII_SAMPLES = 8;
+
+/** The part of Node's `Buffer` that the core uses: a `TextDecoder`'s "latin1" is windows-1252. */
+declare const Buffer: {
+  from(buffer: ArrayBufferLike, start: number, length: number): { toString(as: 'latin1'): string };
+};
 
 /** The number of equal bytes from `a[aAt]` and `b[bAt]` on, up to `length`. */
 // oxlint-disable-next-line max-params -- views of the two ranges would cost more than a short comparison
@@ -82,25 +83,10 @@ export function keySuccessor(key: Uint8Array): Uint8Array {
 
 /**
  * The key as a string of one UTF-16 unit per byte, for `Map` and `Set` look-ups.
- * Two byte strings are equal exactly when their latin1 strings are.
+ * Two byte strings are equal exactly when their latin1 strings are. Not for the console's front end.
  */
 export function latin1(bytes: Uint8Array): string {
-  if (bytes.length < DECODED_BYTES_MIN)
-    return String.fromCharCode.apply(null, bytes as unknown as number[]);
-  // No decoder has this encoding: their "latin1" is windows-1252. For ASCII, UTF-8 is the same.
-  if (looksLikeAscii(bytes)) {
-    const text = utf8Decoder.decode(bytes);
-    if (text.length === bytes.length && !text.includes('\ufffd')) return text;
-  }
-  return utf16Decoder.decode(new Uint16Array(bytes));
-}
-
-/** Only a guess, which saves most binary keys a slow and futile attempt at UTF-8. */
-function looksLikeAscii(bytes: Uint8Array): boolean {
-  const step = Math.ceil(bytes.length / ASCII_SAMPLES);
-  for (let at = bytes.length - 1; at >= 0; at -= step)
-    if ((bytes[at] as number) >= 0x80) return false;
-  return true;
+  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('latin1');
 }
 
 /** The inverse of {@link latin1}. */

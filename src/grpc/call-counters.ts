@@ -76,11 +76,9 @@ export class CallCounters {
 
   /** The counters of a method, by its path. */
   of(path: string): MethodCounters {
-    let counters = this.#methods.get(path);
-    if (counters === undefined) {
-      counters = new MethodCounters(this.#hasExtensiveMetrics);
-      this.#methods.set(path, counters);
-    }
-    return counters;
+    return this.#methods.getOrInsertComputed(
+      path,
+      () => new MethodCounters(this.#hasExtensiveMetrics),
+    );
   }
 }

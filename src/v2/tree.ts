@@ -66,10 +66,7 @@ export class V2Tree {
     if (node.expiresNs === NO_EXPIRY) this.#expirations.delete(path);
     else this.#expirations.set(path, node.expiresNs);
     if (path === ROOT) return;
-    const directory = parentOf(path);
-    const children = this.#children.get(directory);
-    if (children === undefined) this.#children.set(directory, new Map([[nameOf(path), node]]));
-    else children.set(nameOf(path), node);
+    this.#children.getOrInsertComputed(parentOf(path), () => new Map()).set(nameOf(path), node);
   }
 
   /** Removes one node. The caller must remove its children. */

@@ -26,9 +26,7 @@ export class Watchers {
   }
 
   add(watch: Watch): void {
-    const atPath = this.#byPath.get(watch.path);
-    if (atPath === undefined) this.#byPath.set(watch.path, new Set([watch]));
-    else atPath.add(watch);
+    this.#byPath.getOrInsertComputed(watch.path, () => new Set()).add(watch);
     this.#count++;
     this.#pathLengthMax = Math.max(this.#pathLengthMax, watch.path.length);
   }

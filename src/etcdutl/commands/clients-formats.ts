@@ -92,7 +92,6 @@ export function clientsText({ rows, more, notAsked }: ListClientsResponse): stri
 }
 
 export function clientsJson({ rows, more, notAsked }: ListClientsResponse): string {
-  const base64 = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64');
   const clients = rows.map((row) => ({
     id: row.id,
     member: row.member,
@@ -110,8 +109,8 @@ export function clientsJson({ rows, more, notAsked }: ListClientsResponse): stri
     bytes_per_second: row.bytesPerMinute / 60,
     watcher_count: row.watchers,
     watchers: row.firstWatchers.map(({ key, rangeEnd, lag }) => ({
-      key: base64(key),
-      range_end: base64(rangeEnd),
+      key: key.toBase64(),
+      range_end: rangeEnd.toBase64(),
       lag,
     })),
     lease_count: row.leases,

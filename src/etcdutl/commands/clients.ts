@@ -119,7 +119,7 @@ type Ask = <T>(call: (session: Session) => Promise<T>) => Promise<T>;
 
 /** `ask` uses the first endpoint that serves the call, so etcd members may be among them. */
 async function withActivity(call: CommandCall, use: (ask: Ask) => Promise<void>): Promise<void> {
-  const sessions = new MemberSessions({
+  using sessions = new MemberSessions({
     ...(await clientOptions(call)),
     metadata: { 'user-agent': 'etcdutl-ts' },
   });
@@ -132,7 +132,5 @@ async function withActivity(call: CommandCall, use: (ask: Ask) => Promise<void>)
       ExitCode.error,
       'add a member that runs etcd-ts to --endpoints',
     );
-  } finally {
-    sessions.close();
   }
 }

@@ -9,8 +9,6 @@ export interface DiffFormat {
   summary(totals: Totals, sides: readonly Side[], outvoted: ReadonlyMap<string, number>): string;
 }
 
-const base64 = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64');
-
 function rowText(row: KeyValue | undefined, showsValues: boolean): string {
   if (row === undefined) return 'missing';
   const { modRevision, createRevision, version, lease, value } = row;
@@ -54,10 +52,10 @@ const json: DiffFormat = {
         version: row.version,
         lease: leaseText(row.lease),
         value_size: row.value.length,
-        value: showsValues ? base64(row.value) : undefined,
+        value: showsValues ? row.value.toBase64() : undefined,
       },
     }));
-    return `${JSON.stringify({ key: base64(key), differs: what, variants: rows })}\n`;
+    return `${JSON.stringify({ key: key.toBase64(), differs: what, variants: rows })}\n`;
   },
   summary: (totals, sides, outvoted) => {
     const rows = sides.map(({ name, revision }) => ({

@@ -47,19 +47,15 @@ export const diffCommand: Command = {
         'first run "etcdutl-ts snapshot save FILE --data-dir DIR"',
       );
     const metadata = { [UNVERIFIED_READ]: 'true' };
-    const sessions = new MemberSessions({ ...(await clientOptions(call)), metadata });
-    try {
-      const { members, isComplete } = await membersOf(sessions, call);
-      const codeOf = (code: number): number =>
-        code === EXIT.same && !isComplete ? EXIT.trouble : code;
-      if (path === undefined) return codeOf(await compare(members, undefined, call));
-      const query = { prefix: prefixOf(call), onProgress: progressLog('reading the file', call) };
-      return await withDatabase(path, call.ports, async (file) =>
-        codeOf(await compare(members, await fileSide(path, file, query), call)),
-      );
-    } finally {
-      sessions.close();
-    }
+    using sessions = new MemberSessions({ ...(await clientOptions(call)), metadata });
+    const { members, isComplete } = await membersOf(sessions, call);
+    const codeOf = (code: number): number =>
+      code === EXIT.same && !isComplete ? EXIT.trouble : code;
+    if (path === undefined) return codeOf(await compare(members, undefined, call));
+    const query = { prefix: prefixOf(call), onProgress: progressLog('reading the file', call) };
+    return await withDatabase(path, call.ports, async (file) =>
+      codeOf(await compare(members, await fileSide(path, file, query), call)),
+    );
   },
 };
 

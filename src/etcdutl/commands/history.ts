@@ -68,7 +68,7 @@ async function run(
   if (format === 'json') {
     print('{"versions":[');
     for (const [at, row] of rows.entries()) {
-      const value = values[at] && Buffer.from(values[at]).toString('base64');
+      const value = values[at]?.toBase64();
       print(`${at === 0 ? '' : ','}${jsonLine({ ...row, value }).trimEnd()}`);
     }
     return print(`],${jsonLine({ not_asked: notAsked }).slice(1)}`);

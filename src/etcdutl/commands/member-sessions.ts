@@ -62,7 +62,7 @@ export class MemberSessions {
     throw failures[0];
   }
 
-  close(): void {
+  [Symbol.dispose](): void {
     for (const session of this.all) session.close();
   }
 }

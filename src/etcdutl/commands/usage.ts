@@ -89,7 +89,7 @@ function checkPath(path: string, { ports: { files } }: CommandCall): void {
 }
 
 async function usageOfMember(call: CommandCall, query: UsageQuery): Promise<UsageReport> {
-  const sessions = new MemberSessions(await clientOptions(call));
+  using sessions = new MemberSessions(await clientOptions(call));
   try {
     return await firstReport(sessions, query, call.logger);
   } catch (error) {
@@ -99,8 +99,6 @@ async function usageOfMember(call: CommandCall, query: UsageQuery): Promise<Usag
       ExitCode.error,
       'run "etcdctl snapshot save db", and then "etcdutl-ts usage db"',
     );
-  } finally {
-    sessions.close();
   }
 }
 

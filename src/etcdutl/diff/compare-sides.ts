@@ -130,9 +130,7 @@ export class Comparison {
         const { key, value } = row;
         largest = Math.max(largest, key.length + value.length);
         if (next !== undefined && compareBytes(key, next) >= 0) break;
-        const found = byKey.get(latin1(key)) ?? { key, rows: pages.map(() => undefined) };
-        found.rows[at] = row;
-        byKey.set(latin1(key), found);
+        byKey.getOrInsert(latin1(key), { key, rows: pages.map(() => undefined) }).rows[at] = row;
       }
     }
     this.#limit = Math.min(PAGE_KEYS_MAX, 4 * this.#limit, Math.ceil(PAGE_BYTES / largest));

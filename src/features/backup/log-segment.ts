@@ -91,7 +91,7 @@ export async function encodeSegment(
 
 /** The trailing checksum of an encoded segment, in hex. Does not verify it. */
 export function hashOf(file: Uint8Array): string {
-  return Buffer.from(file.subarray(-CHECKSUM_BYTES)).toString('hex');
+  return file.subarray(-CHECKSUM_BYTES).toHex();
 }
 
 function encodeRecords(entries: readonly ArchivedEntry[]): Uint8Array {

@@ -3,9 +3,9 @@
  * nodes of the code tree. No code is shorter than five bits, so a step emits at most one symbol.
  */
 
+import { latin1 } from '../../base/bytes.ts';
 import { HpackError } from './hpack-error.ts';
 import { CODE_BITS, CODES, EOS } from './huffman-code.ts';
-import { textOf } from './text.ts';
 
 /** An entry of `STEPS` packs the next state (low byte), a symbol (second byte) and these flags. */
 const EMITS = 0x1_0000;
@@ -37,7 +37,7 @@ export function decodeHuffman(bytes: Uint8Array, start: number, end: number): st
   }
   if ((seen & FAILS) !== 0) throw new HpackError('HPACK_HUFFMAN', 'EOS inside a string');
   if (state >= PADDING_STATES) throw new HpackError('HPACK_HUFFMAN', 'bad padding of a string');
-  return textOf(text, 0, length);
+  return latin1(text.subarray(0, length));
 }
 
 /** Builds the transition table, indexed by `state << 4 | nibble`. */

@@ -77,6 +77,10 @@ export class LocalWatch extends LocalCall implements BidiCall {
     this.abort(CANCELED);
   }
 
+  [Symbol.dispose](): void {
+    this.close();
+  }
+
   send(response: MaybeChunked): boolean {
     if (this.isOver) return true;
     this.#responses.push(copyBytes(joined(response)));

@@ -105,14 +105,10 @@ export class LockQueue {
   }
 
   async #waitForDeletion(key: Uint8Array, startRevision: Revision): Promise<void> {
-    const watch = this.#client.watch({ key, startRevision });
-    try {
-      for (;;) {
-        const { events } = await watch.next();
-        if (events.some((event) => Event.decode(event).type === EventType.DELETE)) return;
-      }
-    } finally {
-      watch.close();
+    using watch = this.#client.watch({ key, startRevision });
+    for (;;) {
+      const { events } = await watch.next();
+      if (events.some((event) => Event.decode(event).type === EventType.DELETE)) return;
     }
   }
 }

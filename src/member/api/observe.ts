@@ -66,38 +66,30 @@ class Observer {
     if (first !== undefined)
       return { header: defined(header, HAS_HEADER), kv: KeyValue.decode(first) };
     const startRevision = defined(header, HAS_HEADER).revision + 1;
-    const watch = this.#client.watch({ ...this.#queue.range, startRevision });
-    try {
-      for (;;) {
-        const response = await watch.next();
-        const put = response.events.map((event) => Event.decode(event)).find(isPut);
-        if (put === undefined) continue;
-        const kv = keyValueOf(put);
-        // Later events of this response are read again, by the watch that follows the leader.
-        return {
-          header: { ...defined(response.header, HAS_HEADER), revision: kv.modRevision },
-          kv,
-        };
-      }
-    } finally {
-      watch.close();
+    using watch = this.#client.watch({ ...this.#queue.range, startRevision });
+    for (;;) {
+      const response = await watch.next();
+      const put = response.events.map((event) => Event.decode(event)).find(isPut);
+      if (put === undefined) continue;
+      const kv = keyValueOf(put);
+      // Later events of this response are read again, by the watch that follows the leader.
+      return {
+        header: { ...defined(response.header, HAS_HEADER), revision: kv.modRevision },
+        kv,
+      };
     }
   }
 
   /** Sends each value that the leader proclaims, until its key is deleted. */
   async #follow({ header, kv }: Leader): Promise<void> {
-    const watch = this.#client.watch({ key: kv.key, startRevision: header.revision + 1 });
-    try {
-      for (;;) {
-        const response = await watch.next();
-        for (const event of response.events.map((bytes) => Event.decode(bytes))) {
-          if (!isPut(event)) return;
-          const newHeader = defined(response.header, HAS_HEADER);
-          await this.#send({ header: newHeader, kv: keyValueOf(event) });
-        }
+    using watch = this.#client.watch({ key: kv.key, startRevision: header.revision + 1 });
+    for (;;) {
+      const response = await watch.next();
+      for (const event of response.events.map((bytes) => Event.decode(bytes))) {
+        if (!isPut(event)) return;
+        const newHeader = defined(response.header, HAS_HEADER);
+        await this.#send({ header: newHeader, kv: keyValueOf(event) });
       }
-    } finally {
-      watch.close();
     }
   }
 

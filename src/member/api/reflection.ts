@@ -73,7 +73,7 @@ function filesFrom(file: ProtoFile | undefined, query: string): Partial<ServerRe
   for (const { imports } of files) {
     for (const imported of imports.map(fileNamed)) if (imported !== undefined) files.add(imported);
   }
-  const fileDescriptorProto = [...files].map(({ base64 }) => Buffer.from(base64, 'base64'));
+  const fileDescriptorProto = [...files].map(({ base64 }) => Uint8Array.fromBase64(base64));
   return { fileDescriptorResponse: { fileDescriptorProto } };
 }
 

@@ -3,7 +3,7 @@ export class FairQueue<Item extends { readonly name: string }> {
   readonly #byName = new Map<string, Set<Item>>();
 
   add(item: Item): void {
-    this.#byName.set(item.name, (this.#byName.get(item.name) ?? new Set<Item>()).add(item));
+    this.#byName.getOrInsert(item.name, new Set()).add(item);
   }
 
   /** Returns whether the item was queued. */

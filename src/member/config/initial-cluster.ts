@@ -119,7 +119,7 @@ export function parseInitialCluster(text: string): UrlsByName {
     const equals = pair.indexOf('=');
     const name = equals < 0 ? pair : pair.slice(0, equals);
     const url = equals < 0 ? '' : pair.slice(equals + 1);
-    members.set(name, [...(members.get(name) ?? []), parseMemberUrl(url.trim())]);
+    members.getOrInsert(name, []).push(parseMemberUrl(url.trim()));
   }
   for (const urls of members.values()) urls.sort((a, b) => (a.text < b.text ? -1 : 1));
   return members;

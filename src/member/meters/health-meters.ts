@@ -28,11 +28,7 @@ export class HealthMeters {
   /** Records the result of one `/livez` or `/readyz` check. */
   checked({ type, name }: HealthCheck, holds: boolean): void {
     const key = `${type}/${name}`;
-    let counts = this.#checks.get(key);
-    if (counts === undefined) {
-      counts = { type, name, successes: 0, failures: 0, holds };
-      this.#checks.set(key, counts);
-    }
+    const counts = this.#checks.getOrInsert(key, { type, name, successes: 0, failures: 0, holds });
     if (holds) counts.successes++;
     else counts.failures++;
     counts.holds = holds;

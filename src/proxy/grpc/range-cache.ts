@@ -100,9 +100,7 @@ export class RangeCache {
     if (keys.end !== '') {
       this.#multiKey.add(range);
     } else {
-      const others = this.#byKey.get(keys.key);
-      if (others === undefined) this.#byKey.set(keys.key, new Set([range]));
-      else others.add(range);
+      this.#byKey.getOrInsertComputed(keys.key, () => new Set()).add(range);
     }
     return range;
   }

@@ -28,8 +28,7 @@ export class ProxyMeters {
     this.#requests.add({ method });
     return (status) => {
       this.#handled.add({ method, code: String(status) });
-      const seconds = this.#seconds.get(method) ?? new Histogram(BOUNDS_S);
-      this.#seconds.set(method, seconds);
+      const seconds = this.#seconds.getOrInsertComputed(method, () => new Histogram(BOUNDS_S));
       seconds.observe((this.#clock.monotonicMs() - beganMs) / 1000);
     };
   }

@@ -195,7 +195,5 @@ function decodeDigests(row: Uint8Array): Map<number, Digest> {
 
 /** The digest of the bucket, which is added as an empty one if it is not there. */
 function digestIn(digests: Map<number, Digest>, bucket: number): Digest {
-  const digest = digests.get(bucket) ?? new Digest();
-  digests.set(bucket, digest);
-  return digest;
+  return digests.getOrInsertComputed(bucket, () => new Digest());
 }

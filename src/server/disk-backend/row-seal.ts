@@ -32,7 +32,7 @@ export class RowSeal {
 export function unsealed(key: Uint8Array, sealed: Uint8Array): Uint8Array {
   const end = sealed.length - SEAL_BYTES;
   if (end < 0 || crc32c(sealed, crc32c(key), 0, end) !== sealOf(sealed)) {
-    const name = Buffer.from(key.subarray(1)).toString('hex');
+    const name = key.subarray(1).toHex();
     throw new BackendError(
       'BACKEND_CORRUPT',
       `row ${name} of bucket ${key[0]} is corrupt: checksum mismatch`,

@@ -88,10 +88,6 @@ export class PeerMeters {
   }
 
   #counters(label: string): PeerCounters {
-    const known = this.#byLabel.get(label);
-    if (known !== undefined) return known;
-    const counters = new PeerCounters();
-    this.#byLabel.set(label, counters);
-    return counters;
+    return this.#byLabel.getOrInsertComputed(label, () => new PeerCounters());
   }
 }

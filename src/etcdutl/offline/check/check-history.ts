@@ -80,7 +80,7 @@ class HistoryCheck {
     } catch {
       const tooHigh = key.length === 17 || key.length === 18 ? revisionTooHigh(key) : undefined;
       this.#findings.add(
-        `key/${hex(key)}`,
+        `key/${key.toHex()}`,
         tooHigh ?? `invalid revision key of ${key.length} bytes`,
       );
       return;
@@ -171,9 +171,5 @@ export function shown(key: Uint8Array): string {
   const part = key.subarray(0, SHOWN_BYTES);
   const text = utf8Text(part);
   const more = key.length > part.length ? '…' : '';
-  return text === undefined ? `0x${hex(part)}${more}` : `${JSON.stringify(text)}${more}`;
-}
-
-export function hex(bytes: Uint8Array): string {
-  return Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('');
+  return text === undefined ? `0x${part.toHex()}${more}` : `${JSON.stringify(text)}${more}`;
 }

@@ -9,7 +9,7 @@ import { parseVersion } from '../../../member/cluster/versions.ts';
 import type { DatabaseRow, DatabaseSource } from '../../../member/state-transfer/backend-source.ts';
 import { readRevisionKey } from '../../../mvcc/index.ts';
 import { AlarmMember, AlarmType, Lease, Reader, Role, User } from '../../../pb/index.ts';
-import { hex, shown } from './check-history.ts';
+import { shown } from './check-history.ts';
 import type { Findings } from './findings.ts';
 
 export interface SmallFacts {
@@ -84,7 +84,7 @@ function checkRow(
 
 /** The key of a row as findings show it: text as text, binary keys in hex. */
 function rowName(bucket: string, key: Uint8Array): string {
-  return bucket === 'lease' || bucket === 'alarm' ? hex(key) : (utf8Text(key) ?? hex(key));
+  return bucket === 'lease' || bucket === 'alarm' ? key.toHex() : (utf8Text(key) ?? key.toHex());
 }
 
 const CHECKS: Readonly<Record<string, CheckRow>> = {
@@ -115,7 +115,7 @@ const CHECKS: Readonly<Record<string, CheckRow>> = {
   },
   lease: ({ key, value }, facts) => {
     const { ID, TTL } = Lease.decode(value);
-    if (hex(key) !== hexId(ID).padStart(16, '0'))
+    if (key.toHex() !== hexId(ID).padStart(16, '0'))
       throw new BadRow(`the record has a different lease ID, ${hexId(ID)}`);
     if (TTL < 1) throw new BadRow(`invalid TTL of ${TTL} s`);
     facts.leases++;
@@ -157,7 +157,7 @@ const META_CHECKS: Readonly<Record<string, (value: Uint8Array, facts: SmallFacts
 
 function counter(value: Uint8Array): number {
   const number = value.length === 8 ? readU64Be(value, 0) : Number.NaN;
-  if (!Number.isSafeInteger(number)) throw new BadRow(`invalid 64-bit counter: ${hex(value)}`);
+  if (!Number.isSafeInteger(number)) throw new BadRow(`invalid 64-bit counter: ${value.toHex()}`);
   return number;
 }
 
@@ -175,5 +175,6 @@ function version(value: Uint8Array): string {
 }
 
 function checkName(key: Uint8Array, name: Uint8Array): void {
-  if (hex(key) !== hex(name)) throw new BadRow(`the record has a different name, ${shown(name)}`);
+  if (key.toHex() !== name.toHex())
+    throw new BadRow(`the record has a different name, ${shown(name)}`);
 }

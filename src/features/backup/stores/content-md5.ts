@@ -31,5 +31,5 @@ async function md5Of(bytes: Uint8Array): Promise<string> {
     if (at > 0) await yieldTurn();
     hash.update(bytes.subarray(at, at + SLICE_BYTES));
   }
-  return Buffer.from(await hash.digest()).toString('base64');
+  return (await hash.digest()).toBase64();
 }

@@ -164,8 +164,7 @@ function bucketOf(
   if (!matches(rule.user, user) || !matches(rule.commonName, name)) return undefined;
   if (span !== undefined && !keys.some((some) => touches(some, span))) return undefined;
   const caller = `${rule.user === '*' ? user : ''}\0${rule.commonName === '*' ? name : ''}`;
-  const bucket = buckets.get(caller) ?? new TokenBucket(rule);
-  buckets.set(caller, bucket);
+  const bucket = buckets.getOrInsertComputed(caller, () => new TokenBucket(rule));
   if (buckets.size > TOKEN_BUCKETS_MAX) buckets.delete(buckets.keys().next().value ?? '');
   return bucket;
 }

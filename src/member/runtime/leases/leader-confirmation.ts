@@ -116,10 +116,7 @@ export class LeaderConfirmation {
     if (!this.#pacer.admit(this.#rounds, startMs)) return;
     const calls: Round['calls'] = new Map();
     for (const { done, proof } of this.#nextRound.splice(0)) {
-      const follower = raft.provenFollower(proof);
-      const waiting = calls.get(follower);
-      if (waiting === undefined) calls.set(follower, [done]);
-      else waiting.push(done);
+      calls.getOrInsert(raft.provenFollower(proof), []).push(done);
     }
     this.#rounds.push({ term: raft.term, number: raft.numberHeartbeats(), startMs, calls });
     raft.sendHeartbeats();

@@ -40,7 +40,7 @@ export async function visitTableRows(
     // Open all tables up front, since a concurrent LevelDB compaction may remove them.
     for (const table of tables) {
       const file = await open(tablePath(directory, table.number));
-      runs.set(runOf(table), [...(runs.get(runOf(table)) ?? []), file]);
+      runs.getOrInsert(runOf(table), []).push(file);
     }
     await merge(
       [...runs.values()].map((files) => new SortedRun(files, prefix)),

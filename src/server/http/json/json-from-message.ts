@@ -98,7 +98,7 @@ class JsonWriter {
           defined(values, 'an enum field must have the names of its values'),
         );
       default:
-        return `"${base64(reader.bytes())}"`;
+        return `"${reader.bytes().toBase64()}"`;
     }
   }
 }
@@ -114,8 +114,4 @@ function isPacked({ kind, presence }: FieldDescriptor, tag: number): boolean {
 function enumText(value: number, values: Readonly<Record<string, number>>): string {
   for (const name in values) if (values[name] === value) return `"${name}"`;
   return String(value);
-}
-
-function base64({ buffer, byteOffset, length }: Uint8Array): string {
-  return Buffer.from(buffer, byteOffset, length).toString('base64');
 }

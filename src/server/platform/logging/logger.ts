@@ -154,26 +154,25 @@ function line(message: string, fields: LogFields = {}): Record<string, unknown> 
   return written;
 }
 
-/** A line of the JSON format: the fields that every line begins with, and the others as `rest`. */
-const JSON_LINE =
-  /^\{"level":"(?<level>\w+)","ts":"(?<ts>[^"]*)","caller":"(?<caller>[^"]*)","msg":(?<msg>"(?:[^"\\]|\\.)*")(?:,(?<rest>.*))?\}\n$/s;
-
 /**
  * Turns a line of the JSON format into one of `--log-format=console`, as zap has it: time, level,
  * caller, message and the other fields, separated by tabs.
  */
 function consoleLine(jsonLine: string): string {
-  const parts = JSON_LINE.exec(jsonLine)?.groups;
-  if (parts === undefined) return jsonLine;
-  const { level = '', ts = '', caller = '', msg = '""', rest } = parts;
-  const columns = [ts, level, caller, JSON.parse(msg) as string];
-  if (rest !== undefined) columns.push(spaced(`{${rest}}`));
+  const { level, ts, caller, msg, ...fields } = JSON.parse(jsonLine, keepDigits) as LogFields;
+  const columns = [ts, level, caller, msg];
+  if (Object.keys(fields).length > 0) columns.push(spacedJson(fields));
   return `${columns.join('\t')}\n`;
 }
 
-/** Adds a space after each `:` and `,` outside strings, as zap does. */
-function spaced(json: string): string {
-  return json.replace(/"(?:[^"\\]|\\.)*"|[:,]/g, (token) =>
-    token.length === 1 ? `${token} ` : token,
-  );
+/** A number would round a 64-bit integer. */
+function keepDigits(_key: string, value: unknown, context?: { source: string }): unknown {
+  return typeof value === 'number' && context ? JSON.rawJSON(context.source) : value;
+}
+
+/** One line, with a space after each `:` and `,`, as zap writes it. */
+function spacedJson(fields: LogFields): string {
+  return JSON.stringify(fields, undefined, '\t')
+    .replaceAll(',\n', ', ')
+    .replace(/[\n\t]/g, '');
 }

@@ -209,9 +209,7 @@ function backupsOf(path: string, names: readonly string[]): Backup[] {
     const parts = /^(\d{4}-\d\d-\d\dT\d\d)-(\d\d)-(\d\d\.\d{3})$/.exec(time);
     if (parts === null) continue;
     const atMs = Date.parse(`${parts[1]}:${parts[2]}:${parts[3]}Z`);
-    const backup = backups.get(plain) ?? { atMs, names: [] };
-    backup.names.push(name);
-    backups.set(plain, backup);
+    backups.getOrInsert(plain, { atMs, names: [] }).names.push(name);
   }
   return [...backups.values()].sort((a, b) => b.atMs - a.atMs);
 }

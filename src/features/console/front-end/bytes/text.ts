@@ -1,5 +1,5 @@
 /** Converts keys and values to and from the text that users see and type. */
-import { fromLatin1, latin1 } from '../../../../base/bytes.ts';
+import { fromLatin1 } from '../../../../base/bytes.ts';
 import { losslessBytes, losslessText, utf8Bytes, utf8Text } from '../../../../base/utf8.ts';
 
 /**
@@ -7,6 +7,12 @@ import { losslessBytes, losslessText, utf8Bytes, utf8Text } from '../../../../ba
  */
 export type Bytes = string;
 
+/** Browsers have no decoder for Latin-1, but its bytes are the first 256 code units of UTF-16. */
+export function latin1(bytes: Uint8Array): Bytes {
+  return UTF_16.decode(new Uint16Array(bytes));
+}
+
+const UTF_16 = new TextDecoder('utf-16le');
 const ASCII = /^[ -~\n\t]*$/;
 /** Invisible characters that belong to ordinary text: parts of an emoji, joiners, and variants of an ideograph. */
 const SHAPING = String.raw`(?=\p{Emoji}[\p{DI}\p{EMod}])\p{RGI_Emoji}|(?<=[\p{sc=Arabic}\p{M}])[\u200c\u200d](?=\p{L})|(?<=\p{sc=Han})\p{VS}`;

@@ -1,13 +1,12 @@
 /** The key editor. A save succeeds only if the key is unchanged since it was opened. */
 import { Braces, Plus } from 'lucide';
 import { useState } from 'preact/hooks';
-import { latin1 } from '../../../../../base/bytes.ts';
 import { call, UserError } from '../../api/calls.ts';
 import { change, type KeyChange, unusableLeases } from '../../api/keys.ts';
 import { mayWriteBelow, session } from '../../api/session.ts';
 import { useLoad } from '../../api/use-load.ts';
 import { hasConflictMarkers } from '../../bytes/changes.ts';
-import { type Bytes, bytesOf, shown, typed } from '../../bytes/text.ts';
+import { type Bytes, bytesOf, latin1, shown, typed } from '../../bytes/text.ts';
 import {
   FORMATTED_BYTES,
   indented,
