@@ -237,7 +237,7 @@ function deadFiles(files: readonly SourceFile[]): string[] {
   const used = new Set(files.flatMap((file) => importsOf(file).map((t) => resolved(file, t))));
   const workers = files.flatMap((file) =>
     [...file.text.matchAll(/scriptUrl\('([^']+)', import\.meta\.url\)/g)].map((match) =>
-      resolved(file, `${match[1] ?? ''}.ts`),
+      resolved(file, `./${match[1] ?? ''}.ts`),
     ),
   );
   for (const worker of workers) used.add(worker);

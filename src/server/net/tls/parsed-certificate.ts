@@ -16,6 +16,7 @@ import {
   SEQUENCE,
 } from './der.ts';
 import { type NameConstraints, nameConstraints } from './name-constraints.ts';
+import type {} from './x509-fields.d.ts';
 
 /** Binary fields are Latin-1 strings, so that they work with `===` and as Map keys. */
 export interface ParsedCertificate {

@@ -28,36 +28,42 @@ const made = await make('leaf', {
 });
 const certificate = new X509Certificate(pemOf(made));
 
+/** Undefined if OpenSSL rejects it, so that it never reaches the parser. */
+function accepted(der: Buffer): X509Certificate | undefined {
+  try {
+    return new X509Certificate(der);
+  } catch {
+    return undefined;
+  }
+}
+
 describe('parseCertificate', () => {
-  it('a corrupt or truncated certificate -> parsed or TLS_DER, never another error', () => {
-    const { raw, validFrom, validTo } = certificate;
+  it('a corrupt certificate -> parsed or TLS_DER, never another error', () => {
+    const { raw } = certificate;
     let rejected = 0;
     for (let at = 0; at < raw.length; at++) {
       for (const change of [0x01, 0x80, 0xff]) {
-        const corrupt = Buffer.from(raw);
-        corrupt[at] = (corrupt[at] ?? 0) ^ change;
+        const corrupt = accepted(Buffer.from(raw.with(at, (raw[at] ?? 0) ^ change)));
         try {
-          parseCertificate({ raw: corrupt, validFrom, validTo } as X509Certificate);
+          if (corrupt !== undefined) parseCertificate(corrupt);
         } catch (error) {
-          assert.equal((error as { code?: string }).code, 'TLS_DER', `byte ${at}`);
+          assert.equal(
+            (error as { code?: string }).code,
+            'TLS_DER',
+            `byte ${at}: ${String(error)}`,
+          );
           rejected++;
         }
       }
     }
-    assert.ok(rejected > 100);
-    for (let end = 0; end < raw.length; end++) {
-      const truncated = { raw: raw.subarray(0, end), validFrom, validTo } as X509Certificate;
-      assert.throws(() => parseCertificate(truncated), { code: 'TLS_DER' });
-    }
+    assert.ok(rejected > 50, `${rejected} of those that OpenSSL accepts were rejected`);
   });
 
   it('a duplicate extension or a negative serial number -> TLS_DER', async () => {
     const twice = await make('leaf', { extensions: [names(dns('a')), names(dns('b'))] });
-    const { raw, validFrom, validTo } = certificate;
-    const negative = Buffer.from(raw);
+    const negative = Buffer.from(certificate.raw);
     negative[negative.indexOf(Buffer.from(certificate.serialNumber, 'hex'))] = 0x90;
-    for (const one of [new X509Certificate(pemOf(twice)), { raw: negative, validFrom, validTo }]) {
-      assert.throws(() => parseCertificate(one as X509Certificate), { code: 'TLS_DER' });
-    }
+    for (const one of [new X509Certificate(pemOf(twice)), new X509Certificate(negative)])
+      assert.throws(() => parseCertificate(one), { code: 'TLS_DER' });
   });
 });
