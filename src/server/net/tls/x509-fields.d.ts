@@ -20,3 +20,5 @@ declare module 'node:crypto' {
     };
   }
 }
+
+export {};
