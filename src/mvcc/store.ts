@@ -20,6 +20,7 @@ import {
   type PutRequest,
   type PutResponse,
   type RangeRequest,
+  type RequestOp,
   ResponseHeader,
   type TxnRequest,
   type TxnResponse,
@@ -213,6 +214,11 @@ export class Store implements History {
     return this.#work.run(() =>
       this.ranges.serve(reading, () => new TxnScan(this.#executor, request, reading)),
     );
+  }
+
+  /** The error with which `ops` would fail now, as the chosen branch of a txn. Ignores nested txns. */
+  checkOperations(ops: readonly RequestOp[]): MvccError | undefined {
+    return this.#executor.check(ops);
   }
 
   /** Keeps `rows` in sync with this store from now on, for other threads to read. */

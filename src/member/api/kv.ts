@@ -23,6 +23,7 @@ import {
   type RangeResult,
 } from '../../mvcc/index.ts';
 import {
+  AlarmType,
   CompactionRequest,
   CompactionResponse,
   DeleteRangeRequest,
@@ -44,6 +45,13 @@ import { reply, responder, type ServiceEntry, unary } from './decoded-request.ts
 import { hideFromCompares } from './hidden-compares.ts';
 import type { Redirector } from './redirect/redirector.ts';
 import { failureOf, rpcFailure, unexpectedFailure } from './rpc-errors.ts';
+import {
+  chosenRangeError,
+  hasDroppedRanges,
+  nestRanges,
+  rangeError,
+  unnestRanges,
+} from './txn-ranges.ts';
 
 export function kvService(
   options: { maxTxnOps: number },
@@ -138,28 +146,48 @@ class KvService {
       });
       return;
     }
-    const done = responder<'txn'>(call, (response) => {
-      call.changedKeys = hasWritten(response);
-      return this.#encode(TxnResponse, response);
-    });
     const member = this.#member;
     this.#authorizeWrite(call, operation, (identity) => {
-      const requester = { identity, call };
       const hidden = member.v2Protection.hiddenFrom(identity.username);
       if (hidden !== undefined && !hideFromCompares(request, hidden))
         return call.fail(failureOf('API_RESERVED_KEYS'));
-      if (!bypassesNoSpace(operation, member))
-        return member.propose('txn', request, done, requester);
-      // Catch up first: the client may just have disarmed the alarm through another member.
+      const propose = (): void => this.#proposeTxn(call, request, identity);
+      if (!bypassesNoSpace(operation, member) && !this.#hasFailingRange(request)) return propose();
+      // Catch up first: through another member, the client may just have disarmed the alarm, or
+      // created the revision.
       member.linearizable({
         call,
         run: () => {
-          if (bypassesNoSpace(operation, member)) call.fail(failureOf('SERVER_NO_SPACE'));
-          else member.propose('txn', request, done, requester);
+          if (bypassesNoSpace(operation, member)) return call.fail(failureOf('SERVER_NO_SPACE'));
+          // An alarm's error takes precedence, and only apply decides that.
+          const hasAlarm = member.alarms.list(AlarmType.NONE).length > 0;
+          if (hasAlarm || !this.#hasFailingRange(request)) return propose();
+          chosenRangeError(request, member.store)
+            .then((error) => rejectIfInvalid(call, error) || propose())
+            .catch((error: unknown) => call.fail(unexpectedFailure(error, member)));
         },
         fail: (error) => call.fail(rpcFailure(error)),
       });
     });
+  }
+
+  /** Whether a branch has a range that fails here, but that etcd would drop. */
+  #hasFailingRange(request: TxnRequest): boolean {
+    const { cluster, store } = this.#member;
+    return (
+      hasDroppedRanges(request, cluster.version) &&
+      (rangeError(request.success, store) ?? rangeError(request.failure, store)) !== undefined
+    );
+  }
+
+  #proposeTxn(call: UnaryCall, request: TxnRequest, identity: Identity): void {
+    const isNested = hasDroppedRanges(request, this.#member.cluster.version);
+    const done = responder<'txn'>(call, (response) => {
+      if (isNested) unnestRanges(request, response);
+      call.changedKeys = hasWritten(response);
+      return this.#encode(TxnResponse, response);
+    });
+    this.#member.propose('txn', isNested ? nestRanges(request) : request, done, { identity, call });
   }
 
   compact(call: UnaryCall, request: CompactionRequest): void {

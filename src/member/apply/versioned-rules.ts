@@ -8,6 +8,8 @@ import { isLower } from '../cluster/versions.ts';
 const SINCE = {
   persistLeaseCheckpoints: '3.6.0',
   rejectNestedPutsOnNoSpace: '3.7.0',
+  /** Describes etcd, for admission. etcd-ts checks them at any version. */
+  checkRangesOfTxns: '3.7.0',
 } as const;
 
 /** No rule holds while the version is unset or undecided (3.0.0): a member may be etcd 3.5. */

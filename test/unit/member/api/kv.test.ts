@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { describe, it } from 'node:test';
+import { describe, it, type TestContext } from 'node:test';
 import { Bucket } from '../../../../src/base/ports/backend.ts';
 import { utf8Bytes } from '../../../../src/base/utf8.ts';
 import { revisionKey } from '../../../../src/mvcc/backend/revision-key.ts';
@@ -7,6 +7,7 @@ import {
   CompactionRequest,
   CompactionResponse,
   Compare,
+  KeyValue,
   PutRequest,
   RangeRequest,
   RangeResponse,
@@ -114,6 +115,51 @@ describe('kv service', () => {
     assert.equal(write.header.clusterId, sim.member.cluster.id);
     assert.equal(write.header.raftTerm, sim.member.raft.term);
     assert.equal(sim.member.raft.lastIndex, last + 1);
+  });
+});
+
+describe('kv service: a range in a txn that writes, below cluster version 3.7', () => {
+  const key = utf8Bytes('a');
+  const write = RequestOp.create({ requestPut: PutRequest.create({ key }) });
+  const read = (revision: number) =>
+    RequestOp.create({ requestRange: RangeRequest.create({ key, revision }) });
+
+  async function compacted(t: TestContext) {
+    const sim = await started();
+    for (const value of ['2', 'x'.repeat(300_000), '4']) await written(sim, 'a', value);
+    await answered(sim, compact(sim, 3, true), CompactionResponse);
+    t.mock.getter(sim.member.cluster, 'version', () => '3.6.0');
+    const txn = (fields: Partial<TxnRequest>) =>
+      sim.unary('/etcdserverpb.KV/Txn', TxnRequest, TxnRequest.create(fields));
+    return { sim, txn };
+  }
+
+  it('the chosen branch cannot be read -> rejected, and not proposed', async (t) => {
+    const { sim, txn } = await compacted(t);
+    const { lastIndex } = sim.member.raft;
+    for (const [fields, message] of [
+      [{ success: [write, read(2)] }, /has been compacted/],
+      [{ success: [read(5), write] }, /is a future revision/],
+      [{ compare: [Compare.create({ key, version: 0 })], failure: [write, read(2)] }, /compacted/],
+    ] satisfies [Partial<TxnRequest>, RegExp][]) {
+      const call = txn(fields);
+      await sim.until(() => call.isOver);
+      assert.match(call.failure?.message ?? '', message);
+    }
+    assert.equal(sim.member.raft.lastIndex, lastIndex);
+  });
+
+  it('only the other branch cannot -> applied, with the response that was asked for', async (t) => {
+    const { sim, txn } = await compacted(t);
+    const call = txn({ success: [write, read(3), read(4)], failure: [write, read(2)] });
+    const { responses } = await answered(sim, call, TxnResponse);
+    assert.deepEqual(
+      responses.map(({ responseRange }) =>
+        responseRange?.kvs.map((row) => KeyValue.decode(row).value.length),
+      ),
+      [undefined, [300_000], [1]],
+    );
+    assert.equal(sim.member.store.currentRevision, 5);
   });
 });
 
