@@ -94,7 +94,8 @@ async function warnOfOldReleases(
   const peers = await etcdQueries(remote).releases(members);
   const found = applyDifference({ isAuthEnabled: true, alarms: [] }, peers);
   if (found === undefined) return;
-  const outcome = 'a new voter would not start, unless it is the second';
+  const outcome =
+    'a new voter would not start, and a learner would exit when it is promoted, unless it is the second voter';
   report.warn(`releases: ${found.cause}, and ${outcome}; ${found.remedy}`);
 }
 

@@ -58,6 +58,7 @@ export interface MemberView {
   readonly divergence: Pick<DivergenceCheck, 'respond' | 'settledSummary' | 'isCompared'>;
   readonly verdict: Pick<VerdictKeeper, 'isDiverged' | 'differing'>;
   readonly etcdPeers: {
+    readonly awaitsVoterCheck: boolean;
     checkAuthEnable(done: (reason: string | undefined) => void): void;
     votersHash(revision: Revision): Promise<PeerHash | undefined>;
   };

@@ -202,6 +202,7 @@ export class Member implements MemberView {
     this.removal = parts.removal;
     this.quota = parts.quota;
     this.reconfiguration = parts.reconfiguration;
+    this.etcdPeers = this.#newEtcdPeers(ports);
     this.shared = new ThreadMirror(this, events);
     // After the mirror, which must be the first to learn that the state was replaced.
     this.v2Protection = new V2Protection(this, () => this.shared.changed());
@@ -226,7 +227,6 @@ export class Member implements MemberView {
       onTakenOver: () => void publisher.published.then(() => state.startCopies()),
       checkpointed: () => publisher.published.then(() => state.machine.state.buffer.flush()),
     });
-    this.etcdPeers = new EtcdPeers({ ...ports, member: this, raft: this.raft.status, events });
     this.etcdComparison = this.#newComparison(options, ports);
     const outvoted = this.#whenOutvoted();
     this.published = publisher.applied
@@ -234,10 +234,21 @@ export class Member implements MemberView {
       .then(() => Promise.race([publisher.published, outvoted]));
   }
 
-  #newPublisher(options: MemberOptions, ports: Omit<PublisherPorts, 'checkNewVoter'>): Publisher {
+  #newEtcdPeers(ports: MemberPorts): EtcdPeers {
+    const { raft, events } = this;
+    const onVoterCheckChanged = (): void => this.shared.changed();
+    return new EtcdPeers({
+      ...ports,
+      member: this,
+      raft: raft.status,
+      events,
+      onVoterCheckChanged,
+    });
+  }
+
+  #newPublisher(options: MemberOptions, ports: Omit<PublisherPorts, 'etcdPeers'>): Publisher {
     const settings = { ...options, requestTimeoutMs: requestTimeoutMs(options) };
-    const checkNewVoter = (): Promise<void> => this.etcdPeers.checkNewVoter();
-    const publisher = new Publisher(settings, this, { ...ports, checkNewVoter });
+    const publisher = new Publisher(settings, this, { ...ports, etcdPeers: this.etcdPeers });
     this.events.reconfigured.on(() => publisher.reconfigured());
     this.events.stateReplaced.on(() => publisher.stateReplaced());
     return publisher;

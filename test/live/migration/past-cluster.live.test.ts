@@ -171,6 +171,80 @@ describe('clusters with a past', { skip: oldEtcdsSkipReason(), concurrency: 2 },
     assert.match(await late.ctl(ROOT, 'get', 'key'), /from 3\.4/);
   });
 
+  for (const when of ['it runs', 'it is down'])
+    it(`PEERS-I1: a learner is promoted while ${when} -> it exits at each start, until etcd is upgraded`, async (t) => {
+      const hosts = await hostsOf(t, 'a', 'b', 'own');
+      const [a, b, own] = hosts as [Host, Host, Host];
+      await launchAll('3.5.16', [a, b]);
+      await addRoot(a);
+      await a.ctl('member', 'add', 'own', '--learner', `--peer-urls=${own.peerUrl}`);
+      const launch = () => own.launch('etcd-ts', hosts, EXISTING, TRIAL);
+      await untilLogged(await launch(), 'ready to serve client requests');
+      await a.ctl('auth', 'enable');
+      await untilLogged(own.running, LENIENT);
+      if (when === 'it is down') await own.running.stop();
+      // With auth, only the leader of etcd 3.5.16 can promote.
+      const promote = async (host: Host) =>
+        (await host.tryCtl(ROOT, 'member', 'promote', await a.idOf(own))).code === 0;
+      await until('the promotion', async () => (await promote(a)) || promote(b));
+      if (when === 'it runs') assert.equal(await own.running.exited, 1);
+      for (const start of ['first', 'second']) {
+        const refused = await launch();
+        assert.equal(await refused.exited, 1, start);
+        assert.match(refused.log, LENIENT);
+        assert.doesNotMatch(refused.log, /ready to serve client requests/);
+      }
+      await launchAll('3.5', [a, b]);
+      await (await launch()).untilServing();
+      await own.ctl(ROOT, 'put', 'key', 'as a voter');
+    });
+
+  for (const release of ['3.5.16', '3.5'] as const)
+    it(`etcd ${release} applies no write of a txn that fails for the revision of a range`, async (t) => {
+      const hosts = await hostsOf(t, 'a', 'b', 'own');
+      const [a, b, own] = hosts as [Host, Host, Host];
+      for (const host of [a, b]) await host.launch(release, hosts);
+      await a.running.untilServing();
+      await (await own.launch('etcd-ts', hosts, TRIAL)).untilServing();
+      for (const value of '123') await own.ctl('put', 'k', value);
+      await own.ctl('compact', '3');
+      const txn = async ({ running }: Host, body: object) => {
+        const init = { method: 'POST', body: JSON.stringify(body) };
+        const text = await (await fetch(`http://${running.endpoint}/v3/kv/txn`, init)).text();
+        return JSON.parse(text) as { message?: string; responses?: object[] };
+      };
+      const put = { request_put: { key: btoa('written') } };
+      const get = (revision: number) => ({ request_range: { key: btoa('k'), revision } });
+      const nested = (...success: object[]) => ({ request_txn: { success } });
+      const compare = [{ key: btoa('k'), target: 'VERSION', version: 0 }];
+      const rejectsAll = async () => {
+        for (const revision of [2, -1, 1000])
+          for (const body of [
+            { success: [put, get(revision)] },
+            { compare, failure: [get(revision), put] },
+            { success: [nested(put), get(revision)] },
+            { success: [put, nested(get(revision))] },
+          ])
+            assert.match((await txn(own, body)).message ?? '', /required revision/);
+        for (const host of hosts) assert.equal(await host.ctl('get', 'written'), '');
+      };
+      await rejectsAll();
+      const readable = { success: [get(3), nested(get(4)), get(0)], failure: [put, get(2)] };
+      const { responses } = await txn(own, readable);
+      assert.equal(responses?.length, 3);
+      assert.deepEqual(responses, (await txn(a, readable)).responses);
+      // During an alarm, these txns are proposed, as they are if a compaction overtakes them.
+      const alarm = { action: 'ACTIVATE', memberID: 1, alarm: 'NOSPACE' };
+      await fetch(`http://${a.running.endpoint}/v3/maintenance/alarm`, {
+        method: 'POST',
+        body: JSON.stringify(alarm),
+      });
+      await until('the alarm', async () => /NOSPACE/.test(await own.ctl('alarm', 'list')));
+      const success = [{ request_delete_range: { key: btoa('k') } }, get(2)];
+      assert.match((await txn(own, { success })).message ?? '', /has been compacted/);
+      for (const host of hosts) assert.equal(await host.ctl('get', 'k'), 'k\n3\n');
+    });
+
   it('PEERS-I1: the second voter warns, and the cluster keeps its quorum', async (t) => {
     const hosts = await hostsOf(t, 'a', 'own');
     const [a, own] = hosts as [Host, Host];

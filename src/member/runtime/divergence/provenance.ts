@@ -65,6 +65,8 @@ export interface ProvenanceRecord {
    * Whether the verdict in `outvotedBy` has also been marked in the backend (`verdict-keeper.ts`).
    */
   readonly hasVerdictMark?: boolean;
+  /** The member has run as a learner, and has not passed the check of a new voter since (PEERS-I1). */
+  readonly awaitsVoterCheck?: boolean;
 }
 
 const INDEPENDENT: ProvenanceRecord = {

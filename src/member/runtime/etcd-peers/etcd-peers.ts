@@ -10,6 +10,7 @@ import {
 import { type ClusterMember, hexId, nameOf } from '../../cluster/member.ts';
 import { idsIn } from '../../state-transfer/snapshot-membership.ts';
 import type { PeerHash, RemoteHashes } from '../corruption/peer-hashes.ts';
+import type { Provenance } from '../divergence/provenance.ts';
 import type { PeerHealthPorts } from '../health/peer-health.ts';
 import type { MemberEvents } from '../member-events.ts';
 import { catchUp, type MemberView } from '../member-view.ts';
@@ -22,6 +23,8 @@ export interface EtcdPeersPorts extends Pick<PeerHealthPorts, 'readAtPeer'> {
   readonly raft: { readonly confState: ConfState };
   readonly etcdQueries?: EtcdQueries | undefined;
   readonly remoteHashes: RemoteHashes;
+  readonly provenance: Provenance;
+  readonly onVoterCheckChanged: () => void;
   readonly events: MemberEvents;
   readonly logger: Logger;
 }
@@ -51,13 +54,36 @@ export class EtcdPeers {
     });
   }
 
-  /** Rejects with SERVER_START_REFUSED. The member must have caught up, and not be published yet. */
+  /** True from this member's time as a learner until {@link checkNewVoter} has passed, across restarts. */
+  get awaitsVoterCheck(): boolean {
+    return this.#ports.provenance.record.awaitsVoterCheck === true;
+  }
+
+  /** To be called while this member is a learner. */
+  noteLearner(): void {
+    if (this.#ports.etcdQueries !== undefined) this.#setAwaitsVoterCheck(true);
+  }
+
+  /**
+   * Rejects with SERVER_START_REFUSED. The member must have caught up, and not have served as a voter
+   * yet. If no peer has to be asked, it has passed when this returns.
+   */
   async checkNewVoter(): Promise<void> {
     const { member, etcdQueries } = this.#ports;
     // One other voter has no quorum without this member, and could not even remove it.
     const isNeeded = member.cluster.members.filter(({ isLearner }) => !isLearner).length <= 2;
-    if (etcdQueries === undefined || isNeeded) return;
-    await checkNewVoter(this.#facts(), this.#others(), etcdQueries);
+    const [facts, others] = [this.#facts(), this.#others()];
+    if (etcdQueries !== undefined && !isNeeded && others.length > 0 && dependsOnReleases(facts))
+      await checkNewVoter(facts, others, etcdQueries);
+    this.#setAwaitsVoterCheck(false);
+  }
+
+  #setAwaitsVoterCheck(awaitsVoterCheck: boolean): void {
+    const { provenance, onVoterCheckChanged } = this.#ports;
+    if (awaitsVoterCheck === this.awaitsVoterCheck) return;
+    provenance.update({ awaitsVoterCheck });
+    provenance.saveInBackground();
+    onVoterCheckChanged();
   }
 
   /** Calls `done` with the reason why auth must not be enabled, if any; at once if no peer runs etcd. */

@@ -146,8 +146,9 @@ export class ThreadMirror implements MemberStatus {
     return this.#member.auth.isEnabled;
   }
 
+  /** A promoted member serves as a learner until it has passed the check of a new voter. */
   get isLearner(): boolean {
-    return this.#member.cluster.isLearner;
+    return this.#member.cluster.isLearner || this.#member.etcdPeers.awaitsVoterCheck;
   }
 
   get isRedirecting(): boolean {

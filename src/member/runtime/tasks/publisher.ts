@@ -1,6 +1,7 @@
 /**
  * Publishes this member's name and client URLs through raft, and retries until the entry is
- * applied. The member serves clients only after that.
+ * applied. The member serves clients only after that. A new voter, whether it was added or promoted,
+ * first has to pass `EtcdPeers.checkNewVoter`.
  */
 import { goDurationText } from '../../../base/go-duration.ts';
 import type { LogFields, Logger } from '../../../base/ports/logger.ts';
@@ -8,6 +9,7 @@ import type { Scheduler } from '../../../base/ports/scheduler.ts';
 import { checkServerVersion } from '../../cluster/check-version.ts';
 import { attributesText, hexId } from '../../cluster/member.ts';
 import { type MemberUrl, urlTexts } from '../../config/member-url.ts';
+import type { EtcdPeers } from '../etcd-peers/etcd-peers.ts';
 import type { MemberView } from '../member-view.ts';
 
 /** Delay before a failed proposal is retried, for example if there was no leader. */
@@ -25,8 +27,7 @@ export interface PublisherOptions {
 }
 
 export interface PublisherPorts {
-  /** Rejects if this member must not join its cluster as a voter. */
-  readonly checkNewVoter: () => Promise<void>;
+  readonly etcdPeers: Pick<EtcdPeers, 'awaitsVoterCheck' | 'noteLearner' | 'checkNewVoter'>;
   readonly scheduler: Scheduler;
   readonly logger: Logger;
 }
@@ -46,6 +47,7 @@ export class Publisher {
   #resolveApplied: () => void = () => undefined;
   #isStopped = false;
   #isApplied = false;
+  #isCheckingPromotion = false;
 
   constructor(options: PublisherOptions, member: MemberView, ports: PublisherPorts) {
     this.#options = options;
@@ -60,15 +62,40 @@ export class Publisher {
   }
 
   start(): void {
-    if (this.#member.cluster.hasJoined) this.#publish();
+    const { cluster } = this.#member;
+    if (cluster.isLearner) this.#ports.etcdPeers.noteLearner();
+    if (cluster.hasJoined && !this.#isPromoted) this.#publish();
     else this.#join();
+  }
+
+  /** Whether this member has become a voter, and has yet to pass the check for that. */
+  get #isPromoted(): boolean {
+    const { cluster } = this.#member;
+    const isVoter = cluster.member(cluster.localId)?.isLearner === false;
+    return isVoter && this.#ports.etcdPeers.awaitsVoterCheck;
+  }
+
+  /** Only after {@link applied}: a member that replays its promotion would judge a past state. */
+  #checkPromotion(): void {
+    if (this.#isCheckingPromotion) return;
+    this.#isCheckingPromotion = true;
+    this.#ports.etcdPeers
+      .checkNewVoter()
+      .then(() => {
+        this.#isCheckingPromotion = false;
+        this.versionSettled();
+        this.reconfigured();
+      })
+      .catch((error: unknown) => this.#member.fatal(error));
   }
 
   /** Must be called after each membership change: a promotion can change the attributes. */
   reconfigured(): void {
     const { cluster } = this.#member;
-    if (
-      this.#isApplied &&
+    if (cluster.isLearner) this.#ports.etcdPeers.noteLearner();
+    if (!this.#isApplied) return;
+    if (this.#isPromoted) this.#checkPromotion();
+    else if (
       cluster.member(cluster.localId) !== undefined &&
       !this.#isListed() &&
       this.#options.attributes.clientURLs.length === 0
@@ -81,7 +108,7 @@ export class Publisher {
     const check = async (): Promise<void> => {
       const { version, isAlone, isLearner } = this.#member.cluster;
       checkServerVersion(version, isAlone);
-      if (!isLearner) await this.#ports.checkNewVoter();
+      if (!isLearner) await this.#ports.etcdPeers.checkNewVoter();
       this.#publish();
     };
     this.#member.linearizable({
@@ -132,13 +159,14 @@ export class Publisher {
    * entry is never applied locally, so the proposal would not complete.
    */
   stateReplaced(): void {
-    if (this.#isApplied) this.reconfigured();
-    else if (this.#isListed()) this.#markApplied();
+    if (!this.#isApplied && this.#isListed()) this.#markApplied();
+    else this.reconfigured();
   }
 
   /** Must be called whenever the cluster version may have been set, which `published` waits for. */
   versionSettled(): void {
-    if (this.#isApplied && this.#member.cluster.version !== undefined) this.#resolve();
+    if (this.#isApplied && !this.#isPromoted && this.#member.cluster.version !== undefined)
+      this.#resolve();
   }
 
   stop(): void {

@@ -22,7 +22,7 @@ describe('publisher', () => {
     const logger = new RecordingLogger();
     const attributes = { name: 'a', clientURLs: ['http://a:1', 'http://a:2'] };
     const publisher = new Publisher({ requestTimeoutMs: 7000, attributes }, member, {
-      checkNewVoter: async () => undefined,
+      etcdPeers: { awaitsVoterCheck: false, noteLearner() {}, async checkNewVoter() {} },
       scheduler: new ManualTime(),
       logger,
     });
