@@ -5,6 +5,7 @@ import { type Config, requestTimeoutMs } from '../../member/config/config.ts';
 import { checkIgnoredPassword } from '../../member/config/ignored/protections.ts';
 import { DatabaseFile } from '../../member/data-dir/database-file.ts';
 import { Provenance } from '../../member/runtime/divergence/provenance.ts';
+import { VerdictKeeper } from '../../member/runtime/divergence/verdict-keeper.ts';
 import { peerReadTimeoutMs } from '../../member/runtime/health/health.ts';
 import { Member } from '../../member/runtime/member.ts';
 import { memberOptions } from '../../member/runtime/member-options.ts';
@@ -42,7 +43,7 @@ export async function startMember(stored: Stored): Promise<Joined> {
   attempt.stack.push(() => provenance.settled());
   if (provenance.wasMalformed)
     logger.warn('failed to parse member/provenance.json; this member is judged again, as a copy');
-  if (config.forceNewCluster) await provenance.clearVerdict();
+  if (config.forceNewCluster) await VerdictKeeper.clearStored(provenance);
   const peerClients = openPeerClients(stored);
   attempt.stack.push(() => peerClients.close());
   const { atLeader, remoteCluster, remoteHashes, extensionRpc, pollingRpc } = peerClients;
@@ -81,9 +82,10 @@ export async function startMember(stored: Stored): Promise<Joined> {
     fatal: attempt.fail,
     inspect: async (state) => {
       checkIgnoredPassword(config.ignored, state.auth.isEnabled);
-      await checkState(stored, state, { remoteHashes, extensionRpc, provenance });
+      const finding = await checkState(stored, state, { remoteHashes, extensionRpc, provenance });
       // The WAL, or a resumed compaction, may have failed while the state was read.
       attempt.throwIfFailed();
+      return finding;
     },
     connect: (ends) => {
       connected = openTransport(stored, ends);

@@ -12,7 +12,7 @@ import {
   type HashComparisonPorts,
   hashFields,
 } from '../../member/runtime/divergence/hash-comparison.ts';
-import { afterComparison } from '../../member/runtime/divergence/verdict.ts';
+import type { StartFinding } from '../../member/runtime/divergence/verdict.ts';
 import { type Entry, EntryType } from '../../pb/index.ts';
 import { requestReport } from './member-report.ts';
 import { NO_MAJORITY } from './state-repair.ts';
@@ -29,19 +29,30 @@ export interface StartCheckPorts extends HashComparisonPorts {
   readonly logger: Logger;
 }
 
+export interface StartCheck {
+  /**
+   * Whether a majority has decided, for this state or against it. If so, a mismatch in etcd's initial
+   * corruption check does not fail the start.
+   */
+  readonly isDecided: boolean;
+  /** For the member's `VerdictKeeper`, so that the member starts out rejecting clients. */
+  readonly finding?: StartFinding;
+}
+
+const UNDECIDED: StartCheck = { isDecided: false };
+
 /**
  * Introduces this member to its peers with `report`. With auto-repair, it compares KV hashes with
- * those that respond. It notes a new verdict in `provenance`, in memory, so that the member
- * starts out rejecting clients. Nothing is repaired here.
- *
- * Resolves to whether a majority has decided, for this state or against it; if so, the caller does
- * not let a mismatch in etcd's initial corruption check fail the start. Unreachable peers do not
- * prevent the start, or a cluster that is down could never come up.
+ * those that respond. Nothing is repaired here. Unreachable peers do not prevent the start, or a
+ * cluster that is down could never come up.
  *
  * Rejects with SERVER_START_REFUSED if an earlier version has recorded that this member and a peer
  * are from different bootstraps. Their cluster IDs are equal, so the transport cannot tell.
  */
-export async function checkStart(state: ComparedState, ports: StartCheckPorts): Promise<boolean> {
+export async function checkStart(
+  state: ComparedState,
+  ports: StartCheckPorts,
+): Promise<StartCheck> {
   const { callPeer, provenance, mountPoints, others, logger } = ports;
   const { localId, members } = state.cluster;
   const peers = members.length === 0 ? others : members.filter((one) => one.id !== localId);
@@ -58,7 +69,7 @@ export async function checkStart(state: ComparedState, ports: StartCheckPorts): 
       `failed to join ${strangers.map(nameOf).join(', ')}: the cluster was bootstrapped twice with the same IDs, and this member's data is from the other bootstrap; the data was left unchanged`,
     );
   }
-  if (members.length === 0 || !ports.comparesHashes) return false;
+  if (members.length === 0 || !ports.comparesHashes) return UNDECIDED;
   // After a crash, each request in the WAL may be an acknowledged write that the backend lacks.
   const unapplied = ports.entries.filter(
     ({ index, type, data }) =>
@@ -73,16 +84,18 @@ export async function checkStart(state: ComparedState, ports: StartCheckPorts): 
     provenance.coveredRevision = revision;
   // Skip the peers that did not respond, so that startup does not wait for a second timeout.
   const reachable = peers.filter((_, at) => reports[at] !== 'silent');
-  if (reachable.length === 0) return false;
+  if (reachable.length === 0) return UNDECIDED;
   const askReport = (peer: ClusterMember) => requestReport(callPeer, peer);
   const comparison = await compareHashes(state, { ...ports, requestReport: askReport }, reachable);
   // Only a running member ends a verdict, since it has the summaries too.
-  if (comparison === undefined || comparison.isConfirmed) return comparison !== undefined;
+  if (comparison === undefined || comparison.isConfirmed)
+    return { isDecided: comparison !== undefined };
   // If the majority may lack writes of the WAL, a later comparison allows the repair.
   const isCovered = unapplied.length === 0 || provenance.coveredRevision !== undefined;
   const donors = isCovered ? comparison.donors : [];
-  provenance.setVerdict(afterComparison(provenance.verdict, { ...comparison, donors }), true);
+  const fields = hashFields(comparison);
   if (comparison.outvotedBy.length === 0 && comparison.differingVoters.length > 0)
-    logger.error(NO_MAJORITY, hashFields(comparison));
-  return comparison.donors.length > 0;
+    logger.error(NO_MAJORITY, fields);
+  const finding = { comparison: { ...comparison, donors }, fields };
+  return { isDecided: comparison.donors.length > 0, finding };
 }

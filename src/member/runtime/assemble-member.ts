@@ -26,6 +26,7 @@ import { WalCatchUp } from './catch-up/wal-catch-up.ts';
 import type { Continuations } from './continuations.ts';
 import { askPeersOver } from './corruption/peer-hashes.ts';
 import { DivergenceCheck } from './divergence/divergence-check.ts';
+import type { StartFinding } from './divergence/verdict.ts';
 import type { HealthConditions } from './health/conditions.ts';
 import { Health } from './health/health.ts';
 import { Redirection } from './health/redirection.ts';
@@ -87,9 +88,13 @@ export interface MemberHooks extends Pick<MemberPorts, 'scheduler' | 'fatal'> {
   readonly onCorruption: (error: unknown) => void;
 }
 
+export interface InspectedParts extends RestoredParts {
+  readonly startFinding: StartFinding | undefined;
+}
+
 export function assembleMember(
   configured: MemberOptions,
-  restored: RestoredParts,
+  restored: InspectedParts,
   ports: Omit<MemberPorts, keyof MemberHooks>,
   hooks: MemberHooks,
 ): MemberParts {
@@ -325,6 +330,7 @@ export function assembleMember(
     stateCondition: health.stateCondition,
     peerHealth: health.peers,
     askPeers: askPeersOver(ports.remoteHashes, logger),
+    startFinding: restored.startFinding,
     callPeer,
     provenance,
     events,

@@ -23,6 +23,7 @@ import type { ReceivedSnapshots } from '../state-transfer/received-snapshots.ts'
 import type { TakeSnapshot } from '../state-transfer/state-snapshot.ts';
 import type { RemoteHashes } from './corruption/peer-hashes.ts';
 import type { Provenance } from './divergence/provenance.ts';
+import type { StartFinding } from './divergence/verdict.ts';
 import type { EtcdQueries } from './etcd-peers/etcd-queries.ts';
 import type { SyncTotals } from './health/disk-health.ts';
 import type { PeerHealthPorts } from './health/peer-health.ts';
@@ -128,7 +129,7 @@ export interface MemberPorts {
   /** Without it, the value cache keeps its lowest limit. */
   readonly hostMemory?: HostMemory;
   /** Checks the restored state before raft starts. The start fails if this rejects. */
-  readonly inspect: (state: StateData) => Promise<void>;
+  readonly inspect: (state: StateData) => Promise<StartFinding | undefined>;
   /** Called once, with the cause, when the member cannot continue. */
   readonly fatal: (error: unknown) => void;
 }

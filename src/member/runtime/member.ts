@@ -25,7 +25,7 @@ import { closeStorage, type OpenedStorage } from '../data-dir/open-storage.ts';
 import { removePendingV2Rows } from '../data-dir/pending-v2-import.ts';
 import { MemberMeters } from '../meters/member-meters.ts';
 import type { StateSnapshot } from '../state-transfer/state-snapshot.ts';
-import { assembleMember, type MemberParts } from './assemble-member.ts';
+import { assembleMember, type InspectedParts, type MemberParts } from './assemble-member.ts';
 import { Continuations } from './continuations.ts';
 import type { DivergenceCheck } from './divergence/divergence-check.ts';
 import type { VerdictKeeper } from './divergence/verdict-keeper.ts';
@@ -50,7 +50,7 @@ import { CompactionLog } from './state/compaction-report.ts';
 import { defragmentAtStart } from './state/defragmentation.ts';
 import type { Quota } from './state/quota.ts';
 import type { Closing, StateMachineHolder } from './state/state-machine-holder.ts';
-import { type RestoredParts, stateRestorer, watchHubOf } from './state/state-restorer.ts';
+import { stateRestorer, watchHubOf } from './state/state-restorer.ts';
 import type { StateSize } from './state/state-size.ts';
 import { ThreadMirror } from './state/thread-mirror.ts';
 import { V2Protection } from './state/v2-protection.ts';
@@ -141,7 +141,7 @@ export class Member implements MemberView {
     });
     try {
       const state = await restore(storage);
-      await ports.inspect(state).catch(async (error: unknown) => {
+      const startFinding = await ports.inspect(state).catch(async (error: unknown) => {
         await state.store.close();
         throw error;
       });
@@ -152,7 +152,8 @@ export class Member implements MemberView {
         size: state.size,
       });
       hub.attach(state.store);
-      started = new Member(options, { storage, state, hub, meters, slowApplies, restore }, ports);
+      const restored = { storage, state, hub, meters, slowApplies, restore, startFinding };
+      started = new Member(options, restored, ports);
       started.#run(options, ports);
       return started;
     } catch (error) {
@@ -161,7 +162,7 @@ export class Member implements MemberView {
     }
   }
 
-  private constructor(options: MemberOptions, restoredParts: RestoredParts, ports: MemberPorts) {
+  private constructor(options: MemberOptions, restoredParts: InspectedParts, ports: MemberPorts) {
     this.clock = ports.clock;
     this.meters = restoredParts.meters;
     this.memory = options.memory;

@@ -27,6 +27,7 @@ import type { OpenedStorage } from '../../../src/member/data-dir/open-storage.ts
 import type { Situation } from '../../../src/member/first-start/evidence.ts';
 import { askPeersOver } from '../../../src/member/runtime/corruption/peer-hashes.ts';
 import { Provenance } from '../../../src/member/runtime/divergence/provenance.ts';
+import { VerdictKeeper } from '../../../src/member/runtime/divergence/verdict-keeper.ts';
 import { peerReadTimeoutMs } from '../../../src/member/runtime/health/health.ts';
 import type { Member } from '../../../src/member/runtime/member.ts';
 import type { MemberOptions, PeerCallbacks } from '../../../src/member/runtime/member-options.ts';
@@ -299,7 +300,7 @@ export class SimMachine {
       if (plan !== undefined) storage = await bootstrap(found, plan, log);
       else if (this.flags.forceNewCluster === true) {
         storage = await forceNewCluster(found, [this.peerUrl], log);
-        await provenance.clearVerdict();
+        await VerdictKeeper.clearStored(provenance);
       }
       return storage;
     };
@@ -355,10 +356,11 @@ export class SimMachine {
     const askPeers = askPeersOver(questions, logger);
     const comparesHashes = this.#ports.selfHealing?.config.autoRepairIntervalMs !== 0;
     const inspect: ClusterPorts['inspect'] = async (state) => {
-      await checkStart(
+      const { finding } = await checkStart(
         { ...state, appliedIndex: meta.consistentIndex, clock: time },
         { ...origin, askPeers, entries, comparesHashes, logger, scheduler: time },
       );
+      return finding;
     };
     return { inspect };
   }

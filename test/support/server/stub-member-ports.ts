@@ -62,7 +62,7 @@ export function stubMemberPorts(
     etcdDbFiles: undefined,
     databaseFile: { writtenBytes: 0, write: () => Promise.resolve() },
     responses: responsesInMemory(scheduler, backlogBytes),
-    inspect: () => Promise.resolve(),
+    inspect: () => Promise.resolve(undefined),
   };
 }
 

@@ -27,7 +27,14 @@ import { SummaryHistory } from './summary-history.ts';
 import { SummaryRound } from './summary-round.ts';
 import type { SummaryResponse } from './summary-rpc.ts';
 import type { LogExtent } from './tied-states.ts';
-import { type Comparison, isOutvoted, ownStanding, tiedPeersOf, tiesOf } from './verdict.ts';
+import {
+  type Comparison,
+  isOutvoted,
+  ownStanding,
+  type StartFinding,
+  tiedPeersOf,
+  tiesOf,
+} from './verdict.ts';
 import { VerdictKeeper, type VerdictKeeperPorts } from './verdict-keeper.ts';
 
 /** The time between two comparisons. */
@@ -43,6 +50,7 @@ export interface DivergenceCheckPorts extends HashComparisonPorts, VerdictKeeper
   readonly peerHealth: ReadonlyMap<MemberId, PeerHealth>;
   readonly events: MemberEvents;
   readonly clock: Clock;
+  readonly startFinding: StartFinding | undefined;
 }
 
 export class DivergenceCheck implements PeriodicTask {
@@ -86,6 +94,7 @@ export class DivergenceCheck implements PeriodicTask {
     this.keeper = new VerdictKeeper(ports);
     this.firstComparison = new FirstComparison(options, ports);
     ports.events.stateReplaced.on(() => this.#stateReplaced());
+    if (ports.startFinding !== undefined) this.keeper.recordStart(ports.startFinding);
     if (!this.#isEnabled) return;
     if ((options.selfHealing?.autoRepairIntervalMs ?? 0) > 0) this.keeper.setAutoRepair(false);
     this.keeper.load();

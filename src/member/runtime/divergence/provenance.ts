@@ -14,14 +14,7 @@ import type { FileSystem } from '../../../base/ports/file-system.ts';
 import { SerialQueue } from '../../../base/serial-queue.ts';
 import { hexId } from '../../cluster/member.ts';
 import type { TiedStates } from './tied-states.ts';
-import {
-  type Comparison,
-  outvotersOf,
-  TRUSTED,
-  tiedWith,
-  tiesOf,
-  type Verdict,
-} from './verdict.ts';
+import { type Comparison, outvotersOf, tiedWith, tiesOf, type Verdict } from './verdict.ts';
 
 /** The content of the file. The field names are its JSON keys, and member IDs are in hex. */
 export interface ProvenanceRecord {
@@ -38,7 +31,7 @@ export interface ProvenanceRecord {
   readonly copyIndex: LogIndex;
   /** Whether the verdict is `replaceable`. */
   readonly isOutvoted: boolean;
-  /** With auto-repair, the same as `undecided`. 0.11.0 rejects clients for these ties only. */
+  /** Ties that releases up to 0.12.0 have stored. Written empty, since they require the field. */
   readonly dissenters: readonly string[];
   /**
    * The members that are known to have started, with the mount points of their data. A member whose
@@ -55,7 +48,7 @@ export interface ProvenanceRecord {
   readonly undecided?: readonly string[];
   /** The states with which this member is in a tie, for `undecided` and for `dissenters`. */
   readonly undecidedStates?: TiedStates;
-  readonly dissenterStates?: TiedStates;
+  readonly dissenterStates?: TiedStates | undefined;
   /**
    * The index of the last snapshot that was installed. Unlike `copyIndex`, it is set only after the
    * install.
@@ -133,17 +126,17 @@ export class Provenance {
     return tiedWith(Object.fromEntries(peers.map((id) => [id, states[id]])));
   }
 
-  setVerdict(verdict: Verdict, hasAutoRepair: boolean): void {
+  /** Only for `VerdictKeeper`. */
+  setVerdict(verdict: Verdict): void {
     if (verdict.state === 'trusted' && this.verdict.state === 'trusted') return;
     const [by, ties] = [outvotersOf(verdict), tiesOf(verdict)];
-    const peers = Object.keys(ties).sort();
     this.update({
       isOutvoted: verdict.state === 'replaceable',
       outvotedBy: by.map(hexId).sort(),
-      undecided: peers,
+      undecided: Object.keys(ties).sort(),
       undecidedStates: ties,
-      dissenters: hasAutoRepair ? peers : [],
-      dissenterStates: hasAutoRepair ? ties : {},
+      dissenters: [],
+      dissenterStates: undefined,
       ...(by.length === 0 && { hasVerdictMark: false }),
     });
   }
@@ -172,13 +165,6 @@ export class Provenance {
   /** Writes a change once. If that fails, a periodic {@link save} retries, and logs the error. */
   saveInBackground(): void {
     if (this.#hasChanged) this.save().catch(() => undefined);
-  }
-
-  /** For `--force-new-cluster`, by which an operator declares this state to be the right one. */
-  clearVerdict(): Promise<void> {
-    this.setVerdict(TRUSTED, false);
-    this.saveInBackground();
-    return this.settled();
   }
 
   /** Records, in memory, that member `id` has run with its data under these mount points. */

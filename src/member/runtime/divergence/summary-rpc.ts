@@ -26,8 +26,8 @@ export interface SummaryResponse {
   readonly isCopy: boolean;
   /** The IDs, in hex, of the voters with which the responder is in a tie. */
   readonly undecided: readonly string[];
-  /** The states of those voters. 0.11.0 omits the field until it has recorded a finding. */
-  readonly undecidedStates?: TiedStates;
+  /** The states of those voters. */
+  readonly undecidedStates: TiedStates;
   readonly log: LogExtent;
 }
 

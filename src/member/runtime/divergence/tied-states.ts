@@ -33,13 +33,14 @@ export interface TiedState {
 export type TiedStates = Readonly<Record<string, TiedState | undefined>>;
 
 /** Validates the `undecided` and `undecidedStates` of a peer's response. */
-export function areTies(ids: unknown, states: TiedStates | undefined): boolean {
+export function areTies(ids: unknown, states: TiedStates | null | undefined): boolean {
   const isState = (state: TiedState): boolean =>
     [state.appliedIndex, state.syncedIndex].every(Number.isInteger);
   return (
+    states instanceof Object &&
     isStringArray(ids) &&
     ids.every((id) => /^[\da-f]{1,16}$/.test(id)) &&
-    ids.flatMap((id) => states?.[id] ?? []).every(isState)
+    ids.flatMap((id) => states[id] ?? []).every(isState)
   );
 }
 

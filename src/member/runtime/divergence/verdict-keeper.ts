@@ -22,6 +22,7 @@ import {
   afterSnapshot,
   type Comparison,
   outvotersOf,
+  type StartFinding,
   TRUSTED,
   tiedPeersOf,
   tiesOf,
@@ -53,7 +54,15 @@ export class VerdictKeeper {
   readonly unequal = new Set<MemberId>();
   /** Undefined without auto-repair, and a member in a tie then serves. */
   #repair: { readonly servesInTie: boolean } | undefined;
+  #isLoaded = false;
   readonly #ports: VerdictKeeperPorts;
+
+  /** For `--force-new-cluster`, by which an operator declares the stored state to be the right one. */
+  static clearStored(provenance: Provenance): Promise<void> {
+    provenance.setVerdict(TRUSTED);
+    provenance.saveInBackground();
+    return provenance.settled();
+  }
 
   constructor(ports: VerdictKeeperPorts) {
     this.#ports = ports;
@@ -85,6 +94,8 @@ export class VerdictKeeper {
 
   /** Enforces the stored verdict. Only a member that makes comparisons does, since only they end it. */
   load(): void {
+    if (this.#isLoaded) return;
+    this.#isLoaded = true;
     const { provenance, state } = this.#ports;
     const isReplaced =
       provenance.record.hasVerdictMark === true &&
@@ -93,6 +104,12 @@ export class VerdictKeeper {
     this.#set(isReplaced ? afterForeignWrite(verdict) : verdict, {
       'recorded-in': 'member/provenance.json',
     });
+  }
+
+  recordStart({ comparison, fields }: StartFinding): void {
+    this.setAutoRepair(false);
+    this.load();
+    this.record(comparison, fields);
   }
 
   /** Auto-repair's policy. It also keeps a replaced state from serving until hashes confirm it. */
@@ -140,7 +157,7 @@ export class VerdictKeeper {
     const { provenance, logger } = this.#ports;
     const wasDiverged = this.isDiverged;
     this.current = verdict;
-    provenance.setVerdict(verdict, this.hasAutoRepair);
+    provenance.setVerdict(verdict);
     provenance.saveInBackground();
     if (this.isDiverged && !wasDiverged) {
       // A repair needs no operator, and has its own messages.

@@ -3,6 +3,7 @@
  * verdict and acts on it. docs/decisions/0028 has the table of its transitions.
  */
 import type { MemberId } from '../../../base/ids.ts';
+import type { LogFields } from '../../../base/ports/logger.ts';
 import { hexId } from '../../cluster/member.ts';
 import { type Judgement, type Standing, standingOf } from './judge.ts';
 import { remainingTies, type Sighting, type TiedStates } from './tied-states.ts';
@@ -35,6 +36,13 @@ export interface Comparison extends Judgement {
   readonly sightings: ReadonlyMap<string, Sighting>;
   /** The ties of the peers that have this member's state. */
   readonly inherited?: TiedStates;
+}
+
+/** A comparison that auto-repair has made before the member joined raft. */
+export interface StartFinding {
+  readonly comparison: Comparison;
+  /** Describe the evidence, for the log. */
+  readonly fields: LogFields;
 }
 
 export function afterComparison(verdict: Verdict, comparison: Comparison): Verdict {

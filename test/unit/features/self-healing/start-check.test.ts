@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { checkStart } from '../../../../src/features/self-healing/start-check.ts';
+import { afterComparison, TRUSTED } from '../../../../src/member/runtime/divergence/verdict.ts';
 import { Entry } from '../../../../src/pb/index.ts';
 import { REPORT } from '../../../support/server/member-reports.ts';
 import { volatileProvenance } from '../../../support/server/stub-member-ports.ts';
 
-function start(own: string, history: string): Promise<boolean> {
+function start(own: string, history: string) {
   const state = { cluster: { id: 7n, localId: 1n, members: [] } };
   const ports = {
     callPeer: () => Promise.resolve(JSON.stringify({ ...REPORT, history })),
@@ -23,7 +24,7 @@ it('an earlier version has recorded different bootstraps -> the member fails to 
     ['one', ''],
     ['', 'other'],
   ] as const)
-    assert.equal(await start(own, history), false);
+    assert.deepEqual(await start(own, history), { isDecided: false });
 });
 
 it('requests in the WAL may be acknowledged writes -> the majority must have reached them too', async () => {
@@ -47,8 +48,12 @@ it('requests in the WAL may be acknowledged writes -> the majority must have rea
       ),
       comparesHashes: true,
     };
-    assert.ok(await checkStart(...([state, ports] as unknown as Parameters<typeof checkStart>)));
-    return [provenance.coveredRevision, provenance.verdict.state];
+    const { isDecided, finding } = await checkStart(
+      ...([state, ports] as unknown as Parameters<typeof checkStart>),
+    );
+    assert.ok(isDecided && finding !== undefined);
+    assert.deepEqual(provenance.verdict, TRUSTED, 'only the keeper writes a verdict');
+    return [provenance.coveredRevision, afterComparison(TRUSTED, finding.comparison).state];
   };
   assert.deepEqual(await check(0), [10, 'replaceable']);
   assert.deepEqual(await check(2), [12, 'replaceable']);

@@ -5,6 +5,7 @@ import { describe, it } from 'node:test';
 import { fromLatin1 } from '../../../../../src/base/bytes.ts';
 import { FileError } from '../../../../../src/base/ports/file-system.ts';
 import { Provenance } from '../../../../../src/member/runtime/divergence/provenance.ts';
+import { VerdictKeeper } from '../../../../../src/member/runtime/divergence/verdict-keeper.ts';
 import { propose } from '../../../../../src/member/runtime/tasks/async-calls.ts';
 import { Store } from '../../../../../src/mvcc/index.ts';
 import { CompactionRequest, RangeRequest } from '../../../../../src/pb/index.ts';
@@ -121,7 +122,7 @@ describe('DIVERGE-I4 a verdict', () => {
   it('ends if an earlier version has forced a new cluster', async (t) => {
     const { sim, wrong, boot } = await outvoted();
     for (const machine of sim.machines) machine.crash('kill');
-    t.mock.method(Provenance.prototype, 'clearVerdict', async () => {});
+    t.mock.method(VerdictKeeper, 'clearStored', async () => {});
     wrong.flags = { forceNewCluster: true };
     await boot(wrong);
     assert.equal(trustOf(wrong), 'trusted');

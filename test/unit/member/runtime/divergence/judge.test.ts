@@ -10,6 +10,7 @@ const peer = (id: bigint, more: object) => ({
   isDiverged: false,
   isCopy: false,
   undecided: [],
+  undecidedStates: {},
   log: { lastIndex: 10, syncedIndex: 10, installedIndex: 0 },
   standing: 'independent' as const,
   ...more,

@@ -11,6 +11,7 @@ const USUAL = {
   appliedIndex: 10,
   isCopy: false,
   undecided: [],
+  undecidedStates: {},
   log: { lastIndex: 10, syncedIndex: 10, installedIndex: 0 },
 };
 const PEERS = [2n, 3n].map((id) => ({

@@ -13,7 +13,7 @@ const PEER = { id: 2n } as ClusterMember;
 it('DIVERGE-I6: a summary or report with an invalid log counts as silence, and so ends no tie', async () => {
   const heard = async (log: unknown): Promise<boolean[]> => {
     const callPeer = async () =>
-      JSON.stringify({ ...REPORT, isDiverged: false, undecided: [], log });
+      JSON.stringify({ ...REPORT, isDiverged: false, undecided: [], undecidedStates: {}, log });
     const responses = [
       await requestSummary(callPeer, PEER, 0),
       await requestReport(callPeer, PEER),
@@ -27,11 +27,19 @@ it('DIVERGE-I6: a summary or report with an invalid log counts as silence, and s
 
 it('ties and mount points of the wrong type are not taken from a peer, since they would be stored', async () => {
   const responding = (fields: object) => async () =>
-    JSON.stringify({ ...REPORT, isDiverged: false, undecided: ['3'], ...fields });
+    JSON.stringify({
+      ...REPORT,
+      isDiverged: false,
+      undecided: ['3'],
+      undecidedStates: {},
+      ...fields,
+    });
   const isSummary = async (fields: object) =>
     (await requestSummary(responding(fields), PEER, 0)) !== undefined;
   assert.ok(await isSummary({ undecidedStates: { 3: { appliedIndex: 1, syncedIndex: 1 } } }));
   assert.ok(await isSummary({ undecidedStates: { 3: undefined } }));
+  for (const undecidedStates of [undefined, null])
+    assert.ok(!(await isSummary({ undecidedStates })));
   for (const id of [[], 'm3']) assert.ok(!(await isSummary({ undecided: [id] })));
   assert.ok(!(await isSummary({ undecidedStates: { 3: { appliedIndex: {} } } })));
   assert.equal(await requestReport(responding({ mountPoints: { 2: [1] } }), PEER), 'silent');

@@ -99,12 +99,10 @@ describe('the transitions of the verdict', () => {
 
 describe('a stored verdict', () => {
   it('is read as it was written', () => {
-    for (const hasAutoRepair of [false, true]) {
-      const provenance = volatileProvenance();
-      for (const verdict of [...VERDICTS, ...VERDICTS.toReversed()]) {
-        provenance.setVerdict(verdict, hasAutoRepair);
-        assert.deepEqual(provenance.verdict, verdict);
-      }
+    const provenance = volatileProvenance();
+    for (const verdict of [...VERDICTS, ...VERDICTS.toReversed()]) {
+      provenance.setVerdict(verdict);
+      assert.deepEqual(provenance.verdict, verdict);
     }
   });
 
@@ -136,9 +134,11 @@ describe('a stored verdict', () => {
     }
   });
 
-  it('of a tie under auto-repair has the field for which 0.11.0 rejects clients', () => {
+  it('replaces the ties of earlier releases, and keeps the field without which 0.12.0 discards the file', () => {
     const provenance = volatileProvenance();
-    provenance.setVerdict({ state: 'tied', ties: { 2: undefined } }, true);
-    assert.deepEqual([provenance.record.dissenters, provenance.record.undecided], [['2'], ['2']]);
+    provenance.update({ dissenters: ['3'], dissenterStates: { 3: undefined } });
+    provenance.setVerdict({ state: 'tied', ties: { 2: undefined } });
+    assert.deepEqual([provenance.record.dissenters, provenance.record.undecided], [[], ['2']]);
+    assert.doesNotMatch(JSON.stringify(provenance.record), /dissenterStates/);
   });
 });
