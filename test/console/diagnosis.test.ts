@@ -9,7 +9,7 @@ import { ConsoleMember } from '../support/console/console-member.ts';
 import { Visitor } from '../support/console/visitor.ts';
 import { FreezableDisk, freezableDiskSkipReason } from '../support/faults/freezable-disk.ts';
 import { freePort, liveSkipReason, MemberProcess } from '../support/processes.ts';
-import { ctl, utl } from '../support/self-healing.ts';
+import { comes, ctl, utl } from '../support/self-healing.ts';
 import { Authority } from '../support/tls/certificates.ts';
 import { TlsFiles } from '../support/tls/tls-files.ts';
 import { until } from '../support/until.ts';
@@ -143,10 +143,12 @@ describe('the console names causes', () => {
       `--initial-cluster=${members.map(({ name, peerUrls }) => `${name}=${peerUrls.join()}`).join()}`,
     );
     assert.match(restored, /^0 /);
-    await Promise.all([member.process.restart(), third.restart()]);
+    for (const one of [member.process, third]) one.spawn();
+    await comes(/started into a tie/, () => member.process.log);
     await Visitor.visit(t, member, async (v) => {
       await v.open('cluster');
       await v.role('alert').getByText('Members have different data: m1, m3').waitFor();
+      await v.role('alert').getByText('m3 rejects clients').waitFor();
       await second.restart();
       await v.role('alert').getByText('The data of m3 differs from that of a quorum').waitFor();
       await v.seesNo('Members have different data');

@@ -61,7 +61,7 @@ export const REPAIR_MUTANTS: readonly Mutant[] = [
   {
     name: 'serves-in-tie',
     file: `${DIVERGENCE}/verdict-keeper.ts`,
-    text: 'this.#repair?.servesInTie === false',
+    text: 'this.#hasStartedIntoTie || this.#repair?.servesInTie === false',
     replacement: 'false',
     breaks: 'keeps serving when states differ and no majority decides',
   },

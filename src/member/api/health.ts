@@ -30,7 +30,7 @@ export function healthService({
   let status: ServingStatus = ServingStatus.SERVING;
   const update = (): void => {
     const previous = status;
-    const doOthersServe = redirection.cause?.verdict === 'confirmed' || verdict.isDiverged;
+    const doOthersServe = redirection.cause?.verdict === 'confirmed' || verdict.defersToPeers;
     const isSick = activeConditions(conditions, ({ grpc }) => grpc).length > 0;
     status = isSick && doOthersServe ? ServingStatus.NOT_SERVING : ServingStatus.SERVING;
     if (status !== previous) for (const call of watches) call.send(encodeStatus(status));

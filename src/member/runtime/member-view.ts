@@ -56,7 +56,7 @@ export interface MemberView {
   readonly reconfiguration: Reconfiguration;
   readonly leases: Leases;
   readonly divergence: Pick<DivergenceCheck, 'respond' | 'settledSummary' | 'isCompared'>;
-  readonly verdict: Pick<VerdictKeeper, 'isDiverged' | 'differing'>;
+  readonly verdict: Pick<VerdictKeeper, 'isDiverged' | 'defersToPeers' | 'differing'>;
   readonly etcdPeers: {
     readonly awaitsVoterCheck: boolean;
     checkAuthEnable(done: (reason: string | undefined) => void): void;

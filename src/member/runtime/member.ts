@@ -229,10 +229,10 @@ export class Member implements MemberView {
       checkpointed: () => publisher.published.then(() => state.machine.state.buffer.flush()),
     });
     this.etcdComparison = this.#newComparison(options, ports);
-    const outvoted = this.#whenOutvoted();
+    const rejecting = this.#whenRejecting();
     this.published = publisher.applied
       .then(() => this.divergence.start(this.tasks.periodic))
-      .then(() => Promise.race([publisher.published, outvoted]));
+      .then(() => Promise.race([publisher.published, rejecting]));
   }
 
   #newEtcdPeers(ports: MemberPorts): EtcdPeers {
@@ -269,12 +269,12 @@ export class Member implements MemberView {
   }
 
   /**
-   * Resolves once this member is outvoted. `published` then stops waiting for the cluster version:
+   * Resolves once a verdict stops this member. `published` then stops waiting for the cluster version:
    * a member that lacks its cluster's restored data also lacks that version, until it is repaired.
    */
-  #whenOutvoted(): Promise<void> {
+  #whenRejecting(): Promise<void> {
     return new Promise((resolve) => {
-      const check = (): void => (this.verdict.isDiverged ? resolve() : undefined);
+      const check = (): void => (this.verdict.defersToPeers ? resolve() : undefined);
       this.events.servingChanged.on(check);
       check();
     });

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
+import { call } from '../../support/clients/grpc-client.ts';
 import { LiveCluster } from '../../support/live-cluster.ts';
 import { liveSkipReason } from '../../support/processes.ts';
 import { clusterWith, comes, ctl, page } from '../../support/self-healing.ts';
@@ -12,7 +13,9 @@ import {
   restore,
   restoreAll,
   restoreAlone,
+  STARTED_INTO_TIE,
   saveSnapshot,
+  serveInTie,
   type Three,
 } from './restores.ts';
 
@@ -67,11 +70,12 @@ describe('divergence', { skip: liveSkipReason('etcd', 'etcdctl', 'etcdutl') }, (
     await comes(OUTVOTED, () => page(restored, '/readyz'));
   });
 
-  it('DIVERGE-I2: without a quorum for either state, both report it and serve, until the third returns', async (t) => {
+  it('DIVERGE-I2: without a quorum for either state, two sides that were serving report it and continue, until the third returns', async (t) => {
     const cluster = await clusterWith(t, 3);
     const [restored, b, c] = await restoreAlone(cluster);
     await c.stop();
-    await restored.restart();
+    restored.spawn();
+    await serveInTie(restored);
     for (const member of [restored, b]) {
       await comes(/^200 .*state differs from that of m[01]/, () => page(member, '/health'));
       assert.equal(await ctl(member, 'put', 'other', 'v'), 'OK\n');
@@ -81,6 +85,30 @@ describe('divergence', { skip: liveSkipReason('etcd', 'etcdctl', 'etcdutl') }, (
     await comes(OUTVOTED, () => page(restored, '/readyz'));
     await comes(/false/, async () => String((await cluster.leader()) === restored));
     assert.equal(await ctl(b, 'alarm', 'list'), '');
+  });
+
+  it('DIVERGE-I8: a member that starts into a tie serves no API, and the other side continues', async (t) => {
+    const cluster = await clusterWith(t, 3, '--enable-v2', '--connection-threads=1');
+    const [restored, b, c] = await restoreAlone(cluster);
+    await c.stop();
+    for (const restarted of [restored, b, restored]) {
+      await restarted.stop();
+      restarted.spawn();
+      await comes(STARTED_INTO_TIE, () => page(restored, '/readyz'));
+      await comes(/^OK$/m, () => ctl(b, 'put', 'other', 'v'));
+      assert.match(await page(restored, '/v2/keys/'), /^503 .*has diverged/);
+      for (const path of ['kv/range', 'kv/put', 'watch', 'lease/grant', 'lock/lock']) {
+        const init = { method: 'POST', body: '{"key":"aw==","name":"aw=="}' };
+        const response = await fetch(`http://${restored.endpoint}/v3/${path}`, init);
+        assert.match(await response.text(), /has diverged/, path);
+      }
+      const range = call(cluster.client(restored), '/etcdserverpb.KV/Range', { key: 'k' });
+      await assert.rejects(range, /has diverged/);
+    }
+    const both = { endpoint: `${restored.endpoint},${b.endpoint}` };
+    for (let count = 0; count < 4; count++) assert.match(await ctl(both, 'put', 'k', 'w'), /^OK$/m);
+    await c.restart();
+    await comes(OUTVOTED, () => page(restored, '/readyz'));
   });
 
   it('DIVERGE-I2: a received snapshot is recorded as a copy, and confirmed by the others', async (t) => {

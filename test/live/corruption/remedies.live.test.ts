@@ -12,7 +12,9 @@ import {
   restore,
   restoreAll,
   restoreAlone,
+  STARTED_INTO_TIE,
   saveSnapshot,
+  serveInTie,
   type Three,
 } from './restores.ts';
 
@@ -47,7 +49,8 @@ async function tied(t: TestContext, leader: 'right' | 'wrong') {
   const members = await diverged(t);
   const { cluster, wrong, right, third } = members;
   await third.stop();
-  await wrong.restart();
+  wrong.spawn();
+  await serveInTie(wrong);
   for (const member of [wrong, right]) {
     await comes(/state differs from/, () => page(member, '/health'));
     await saveSnapshot(member);
@@ -157,6 +160,19 @@ describe('remedies', { skip: liveSkipReason('etcd', 'etcdctl', 'etcdutl'), concu
     });
   }
 
+  it('both sides have started into a tie: compare them, and force a new cluster from the right one', async (t) => {
+    const { cluster, wrong, right, third } = await diverged(t);
+    await Promise.all([right.kill(), third.kill()]);
+    for (const member of [wrong, right]) member.spawn();
+    for (const member of [wrong, right]) {
+      await comes(STARTED_INTO_TIE, () => page(member, '/readyz'));
+      assert.match(member.log, /started into a tie.*diff --cluster.*--force-new-cluster/);
+    }
+    assert.match(await utl('diff', '--cluster', `--endpoints=${right.endpoint}`), /modified at 3/);
+    await force(cluster, right);
+    await allServe(RIGHT, right);
+  });
+
   it('a tie of five, one of two wrong members withholds snapshots: move the leader, and remove both', async (t) => {
     const cluster = await clusterWith(t, 5, ...LIMITS);
     const [first, second, right] = cluster.members as Three;
@@ -171,7 +187,9 @@ describe('remedies', { skip: liveSkipReason('etcd', 'etcdctl', 'etcdutl'), concu
     const file = await saveSnapshot(right);
     for (const member of wrong) await restore(cluster, member, file);
     await Promise.all(waiting.map((member) => member.kill()));
-    await Promise.all(wrong.map((member) => member.restart()));
+    for (const member of wrong) member.spawn();
+    await comes(STARTED_INTO_TIE, () => page(second, '/readyz'));
+    for (const member of wrong) await serveInTie(member);
     await comes(/differs from that of m\d, m\d/, () => page(right, '/health'));
     await comes(/state differs from/, () => page(second, '/health'));
     await cluster.moveLeader(second, [...wrong, right]);

@@ -1,10 +1,10 @@
 /** The restores by which an operator makes a member diverge. */
 import assert from 'node:assert/strict';
-import { rmSync } from 'node:fs';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { LiveCluster } from '../../support/live-cluster.ts';
 import { type MemberProcess, realTool, run } from '../../support/processes.ts';
-import { ctl } from '../../support/self-healing.ts';
+import { comes, ctl, page } from '../../support/self-healing.ts';
 
 export type Three = [MemberProcess, MemberProcess, MemberProcess];
 
@@ -46,6 +46,18 @@ export async function restoreAlone(cluster: LiveCluster): Promise<Three> {
   await restored.kill();
   await restore(cluster, restored, await saveSnapshot(b));
   return [restored, b, c];
+}
+
+export const STARTED_INTO_TIE = /^503 .*\[-\]state failed: .*no quorum has decided/s;
+
+/** Restarts a member that has started into a tie as one that was serving in it, which 0.12.0 always was. */
+export async function serveInTie(member: MemberProcess): Promise<void> {
+  await comes(STARTED_INTO_TIE, () => page(member, '/readyz'));
+  await member.stop();
+  const path = join(member.dataDir, 'member/provenance.json');
+  const record = JSON.parse(readFileSync(path, 'utf8')) as object;
+  writeFileSync(path, JSON.stringify({ ...record, hasStartedIntoTie: undefined }));
+  await member.restart();
 }
 
 export async function modRevision(member: MemberProcess): Promise<string | undefined> {

@@ -52,7 +52,14 @@ start a
 for name in a b; do reports $name 'state differs from'; done
 `;
 
-const leads = (name: string): string => `lead ${name} 10.0.0.1:2379,10.0.0.2:2379`;
+/** `a` has started into the tie. It can lead only if it serves, as it does if 0.12.0 has stored that tie. */
+const A_SERVES_AND_LEADS = `
+stop a TERM
+sed -i 's/"hasStartedIntoTie":true,//' a.etcd/member/provenance.json
+start a
+reports a '"health":"true"'
+lead a 10.0.0.1:2379,10.0.0.2:2379
+`;
 const C_IS_LOST = 'systemctl() { :; }';
 /** Entries that change nothing, but whose replay could exceed the quota of `c`. */
 const C_NEEDS_SNAPSHOT = `
@@ -78,16 +85,16 @@ function breakTie({ before, choose = (blocks) => blocks, after }: Scenario): Pro
 }
 
 describe('breaking a tie', { skip, concurrency: 2 }, () => {
-  for (const leader of ['a', 'b']) {
-    it(`c is lost, and ${leader} leads -> only b remains, with its data`, () =>
+  for (const serves of [true, false]) {
+    it(`c is lost, and a ${serves ? 'leads' : 'rejects clients'} -> only b remains, with its data`, () =>
       breakTie({
-        before: [leads(leader), C_IS_LOST],
+        before: [serves ? A_SERVES_AND_LEADS : '', C_IS_LOST],
         choose: (blocks) =>
           blocks.map((block) =>
             block.includes('etcdutl-ts diff') ? `{ ${block} } >printed` : block,
           ),
         after: `
-          for endpoint in 10.0.0.{1,2}:2379; do etcdutl-ts snapshot status $endpoint.db; done
+          for endpoint in 10.0.0.${serves ? '{1,2}' : '2'}:2379; do etcdutl-ts snapshot status $endpoint.db; done
           grep '10.0.0.1:2379: modified at 3' printed
           grep '10.0.0.2:2379: modified at 2' printed
           [ -z "$(find 10.0.0.*:2379.db -perm /077)" ]
@@ -99,7 +106,7 @@ describe('breaking a tie', { skip, concurrency: 2 }, () => {
 
   it('c catches up from the raft log -> step 2 shows that a is outvoted', () =>
     breakTie({
-      before: [leads('a'), `systemctl() { start c; reports a 'that of a quorum'; }`],
+      before: [A_SERVES_AND_LEADS, `systemctl() { start c; reports a 'that of a quorum'; }`],
       choose: (blocks) => [...blocks.slice(0, 2), `{ ${blocks[2]} } >status`],
       after: `
         grep '^10.0.0.1.*state differs from that of a quorum' status
@@ -108,7 +115,7 @@ describe('breaking a tie', { skip, concurrency: 2 }, () => {
 
   it('the wrong leader withholds a snapshot from c -> c gets the data of b', () =>
     breakTie({
-      before: [leads('a'), C_NEEDS_SNAPSHOT],
+      before: [A_SERVES_AND_LEADS, C_NEEDS_SNAPSHOT],
       choose: (blocks) => blocks.filter((block) => block !== 'remove c\n'),
       after: `
         [ $(at b member list | wc -l) = 2 ]

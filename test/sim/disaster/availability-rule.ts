@@ -8,7 +8,7 @@ import type { Replica } from './replica.ts';
 const WRITE_MS = 20_000;
 const RETRY_MS = 250;
 
-/** Each quorum that runs with one log, and has a member that is not stopped, must accept a write. */
+/** Each quorum that runs with one log, and has a member that is not stopped by a verdict, must accept a write. */
 export async function checkAvailability(context: DisasterContext): Promise<void> {
   const { cluster, monitor, workload, figures } = context;
   const checked = new Set<Replica>();
@@ -34,7 +34,7 @@ export async function checkAvailability(context: DisasterContext): Promise<void>
       return (
         !isMisled &&
         replica.isRunning &&
-        !replica.isStopped &&
+        !replica.member.verdict.defersToPeers &&
         !isTied &&
         replica.hasQuorumIn(agreeing)
       );

@@ -1,4 +1,5 @@
 /** A simulated cluster of three, in which `wrong` is restored alone, and so applies one put twice. */
+import { mock } from 'node:test';
 import { defined } from '../../../src/base/assert.ts';
 import { fromLatin1 } from '../../../src/base/bytes.ts';
 import { propose, transferLeadership } from '../../../src/member/runtime/tasks/async-calls.ts';
@@ -101,10 +102,21 @@ export async function outvoted() {
   return cluster;
 }
 
-/** `third` is down. */
+/** `third` is down, and `wrong` has found the tie in its first comparison. */
+export async function startedIntoTie() {
+  const cluster = await restoredAlone();
+  cluster.third.crash('kill');
+  await cluster.boot(cluster.wrong);
+  return cluster;
+}
+
+/** `third` is down. Both sides serve, since `right` gives no summary until `wrong` has started. */
 export async function tied(options = {}) {
   const cluster = await restoredAlone(options);
   cluster.third.crash('kill');
+  const silence = mock.method(cluster.right.process.member.divergence, 'respond', () => undefined);
   await cluster.boot(cluster.wrong);
+  silence.mock.restore();
+  await cluster.sim.pass(3000);
   return cluster;
 }

@@ -120,7 +120,7 @@ export class Redirector {
   #applies({ redirect }: Pick<Call, 'redirect'>): boolean {
     const { redirection, verdict } = this.#member;
     if (redirect === undefined) return false;
-    if (verdict.isDiverged) return redirection.options.redirectClients;
+    if (verdict.defersToPeers) return redirection.options.redirectClients;
     const needsDisk = redirect !== 'lease' && redirect !== 'keep-alive';
     return needsDisk ? redirection.cause !== undefined : redirection.cause?.trouble === 'cut-off';
   }

@@ -23,8 +23,8 @@ export const HOLD_RETRY_MS = 10_000;
 /**
  * How far this member's state can be trusted; docs/corruption.md has the state diagram.
  *
- * - `tied`: the divergence check has found a tie. The member keeps serving.
- * - `tiedAndRejecting`: auto-repair has found a tie, so the member rejects clients.
+ * - `tied`: the member has found a tie while it served, and keeps serving.
+ * - `tiedAndRejecting`: it has started into a tie, or has auto-repair, and so rejects clients.
  * - `outvoted`: by either check. The member rejects clients.
  */
 export type StateTrust = 'trusted' | 'tied' | 'tiedAndRejecting' | 'outvoted';
@@ -32,7 +32,7 @@ export type StateTrust = 'trusted' | 'tied' | 'tiedAndRejecting' | 'outvoted';
 const REASONS = {
   tied: "this member's state differs from another voter's, and no quorum has decided which is right; remove the member with the wrong data",
   tiedAndRejecting:
-    'KV hashes differ, and no majority agrees on one; start any member that is down. If the tie remains, rebuild the cluster from a member that has the right data (docs/guide/lost-quorum.md)',
+    'voters have different data, and no quorum agrees on one version; start any member that is down. If the tie remains, rebuild the cluster from a member that has the right data (docs/guide/lost-quorum.md)',
   outvoted:
     "this member's state may have diverged; start a member that has the right data. If all such members are lost, rebuild the cluster from the member that waits for this snapshot (docs/guide/lost-quorum.md)",
 };

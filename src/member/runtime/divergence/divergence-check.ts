@@ -95,7 +95,10 @@ export class DivergenceCheck implements PeriodicTask {
     this.firstComparison = new FirstComparison(options, ports);
     ports.events.stateReplaced.on(() => this.#stateReplaced());
     if (ports.startFinding !== undefined) this.keeper.recordStart(ports.startFinding);
-    if (!this.#isEnabled) return;
+    if (!this.#isEnabled) {
+      this.keeper.endStart();
+      return;
+    }
     if ((options.selfHealing?.autoRepairIntervalMs ?? 0) > 0) this.keeper.setAutoRepair(false);
     this.keeper.load();
     this.#remember(ports.state.machine.state.buffer.appliedIndex);
@@ -148,7 +151,7 @@ export class DivergenceCheck implements PeriodicTask {
   /**
    * Starts the periodic comparisons. To be called when the member has applied an entry that it
    * proposed itself, which shows that it has caught up. Resolves when the first comparison has
-   * outvoted the member, or no longer can.
+   * settled whether the member may serve.
    */
   start(periodic: PeriodicTasks): Promise<void> {
     if (!this.#isEnabled) return Promise.resolve();
@@ -289,6 +292,7 @@ export class DivergenceCheck implements PeriodicTask {
       this.#record(round);
       if (!isSettled) return;
       this.hasNeverServed &&= this.keeper.isDiverged;
+      this.keeper.endStart();
       this.firstComparison.settle();
     });
     if (state.machine !== machine) return;

@@ -49,6 +49,8 @@ export interface ProvenanceRecord {
   /** The states with which this member is in a tie, for `undecided` and for `dissenters`. */
   readonly undecidedStates?: TiedStates;
   readonly dissenterStates?: TiedStates | undefined;
+  /** The member had served no client since its start when its tie began, and so rejects them (DIVERGE-I8). */
+  readonly hasStartedIntoTie?: boolean;
   /**
    * The index of the last snapshot that was installed. Unlike `copyIndex`, it is set only after the
    * install.
@@ -127,7 +129,7 @@ export class Provenance {
   }
 
   /** Only for `VerdictKeeper`. */
-  setVerdict(verdict: Verdict): void {
+  setVerdict(verdict: Verdict, hasStartedIntoTie = false): void {
     if (verdict.state === 'trusted' && this.verdict.state === 'trusted') return;
     const [by, ties] = [outvotersOf(verdict), tiesOf(verdict)];
     this.update({
@@ -135,6 +137,7 @@ export class Provenance {
       outvotedBy: by.map(hexId).sort(),
       undecided: Object.keys(ties).sort(),
       undecidedStates: ties,
+      hasStartedIntoTie,
       dissenters: [],
       dissenterStates: undefined,
       ...(by.length === 0 && { hasVerdictMark: false }),

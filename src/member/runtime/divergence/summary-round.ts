@@ -99,8 +99,8 @@ export class SummaryRound {
 
   /**
    * Resolves when all peers have responded or failed. Calls `onProgress` at the start and after
-   * each response. `isSettled` is true once this member is outvoted, or the responses that are
-   * still awaited could not outvote it.
+   * each response. `isSettled` is true once this member is outvoted, a majority has its summary, or no
+   * response is awaited. Until then, one more response could start a tie.
    */
   async run(peers: readonly ClusterMember[], onProgress: (isSettled: boolean) => void) {
     for (const { id } of peers) if (this.own.voters.includes(id)) this.#awaited.add(id);
@@ -110,13 +110,10 @@ export class SummaryRound {
   }
 
   get #isSettled(): boolean {
-    const { outvotedBy, differing } = this.#judgement;
-    const differingMax = this.#awaited.size + differing.length;
-    return (
-      outvotedBy.length > 0 ||
-      this.#awaited.size === 0 ||
-      2 * differingMax <= this.own.voters.length
-    );
+    const { outvotedBy, agreeing } = this.#judgement;
+    const { id, voters } = this.own;
+    const alike = voters.filter((voter) => voter === id || agreeing.includes(voter));
+    return outvotedBy.length > 0 || this.#awaited.size === 0 || 2 * alike.length > voters.length;
   }
 
   async #ask(peer: ClusterMember, report: () => void): Promise<void> {

@@ -32,6 +32,8 @@ import {
 const OUTVOTED = "this member's state differs from that of a quorum";
 const REMEDY =
   'run "etcdutl-ts diff --cluster" to see the keys that differ. Then stop this member and keep a copy of its data directory. If the other members have the right data, replace it with "etcdutl-ts member replace". If it has the right data itself, stop the others, and rebuild the cluster from it (docs/guide/lost-quorum.md)';
+const TIE_REMEDY =
+  'start the members that are down, each with its own data. If the tie remains, run "etcdutl-ts diff --cluster" to see the keys that differ. If a member with the right data serves clients, remove this member through it (docs/corruption.md#breaking-a-tie). If none does, stop all members, keep copies of their data directories, and start the one with the right data once with --force-new-cluster (docs/guide/lost-quorum.md)';
 
 /**
  * Binds a stored verdict to its backend (DIVERGE-I4). No snapshot or export has bucket `own`, so the
@@ -52,9 +54,11 @@ export class VerdictKeeper {
   current: Verdict = TRUSTED;
   /** The peers whose summary differed when it was last compared. */
   readonly unequal = new Set<MemberId>();
-  /** Undefined without auto-repair, and a member in a tie then serves. */
+  /** Undefined without auto-repair. */
   #repair: { readonly servesInTie: boolean } | undefined;
   #isLoaded = false;
+  #isStarting = true;
+  #hasStartedIntoTie = false;
   readonly #ports: VerdictKeeperPorts;
 
   /** For `--force-new-cluster`, by which an operator declares the stored state to be the right one. */
@@ -77,9 +81,18 @@ export class VerdictKeeper {
     return this.outvotedBy.length > 0;
   }
 
+  /**
+   * Whether this member rejects clients, and leaves them and the leadership to other voters. In a tie
+   * under auto-repair, the other side rejects them too.
+   */
+  get defersToPeers(): boolean {
+    return this.isDiverged || (this.#hasStartedIntoTie && !this.hasAutoRepair);
+  }
+
   get trust(): StateTrust {
     const { state } = this.current;
-    if (state === 'tied') return this.#repair?.servesInTie === false ? 'tiedAndRejecting' : state;
+    const rejects = this.#hasStartedIntoTie || this.#repair?.servesInTie === false;
+    if (state === 'tied') return rejects ? 'tiedAndRejecting' : state;
     return state === 'trusted' ? state : 'outvoted';
   }
 
@@ -101,9 +114,26 @@ export class VerdictKeeper {
       provenance.record.hasVerdictMark === true &&
       state.machine.state.backend.getSync(Bucket.own, MARK_KEY) === undefined;
     const { verdict } = provenance;
+    // A stored tie does not begin now: a side that was serving in it continues.
+    if (verdict.state === 'tied') {
+      this.current = verdict;
+      this.#hasStartedIntoTie = provenance.record.hasStartedIntoTie === true;
+    }
     this.#set(isReplaced ? afterForeignWrite(verdict) : verdict, {
       'recorded-in': 'member/provenance.json',
     });
+  }
+
+  /** To be called when the member may serve clients, unless its verdict forbids that. */
+  endStart(): void {
+    if (!this.#isStarting) return;
+    this.#isStarting = false;
+    // Not earlier: the next response of the first comparison often ends the tie.
+    if (this.defersToPeers && !this.isDiverged)
+      this.#ports.logger.error('this member has started into a tie; rejecting clients', {
+        reason: this.#rejection,
+        remedy: TIE_REMEDY,
+      });
   }
 
   recordStart({ comparison, fields }: StartFinding): void {
@@ -156,8 +186,10 @@ export class VerdictKeeper {
   #set(verdict: Verdict, fields: LogFields = {}): void {
     const { provenance, logger } = this.#ports;
     const wasDiverged = this.isDiverged;
+    if (verdict.state !== 'tied') this.#hasStartedIntoTie = false;
+    else if (this.current.state !== 'tied') this.#hasStartedIntoTie = this.#isStarting;
     this.current = verdict;
-    provenance.setVerdict(verdict);
+    provenance.setVerdict(verdict, this.#hasStartedIntoTie);
     provenance.saveInBackground();
     if (this.isDiverged && !wasDiverged) {
       // A repair needs no operator, and has its own messages.
@@ -201,7 +233,10 @@ export class VerdictKeeper {
         ? 'this member has diverged from the majority, and its backend is being replaced'
         : OUTVOTED;
     if (this.trust !== 'tiedAndRejecting') return undefined;
-    return `this member's state differs from that of ${this.#names(tiedPeersOf(verdict))}, and there is no majority to repair from`;
+    const cause = this.hasAutoRepair
+      ? 'there is no majority to repair from'
+      : 'no quorum has decided which is right';
+    return `this member's state differs from that of ${this.#names(tiedPeersOf(verdict))}, and ${cause}`;
   }
 
   #names(ids: readonly MemberId[]): string {

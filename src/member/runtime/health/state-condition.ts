@@ -1,6 +1,6 @@
 /**
- * Owns the condition `state`, under which a member rejects clients: it is outvoted, or in a tie
- * with auto-repair.
+ * Owns the condition `state`, under which a member rejects clients: it is outvoted, has started into
+ * a tie, or is in a tie with auto-repair.
  */
 import type { Logger } from '../../../base/ports/logger.ts';
 import type { MemberEvents } from '../member-events.ts';

@@ -47,7 +47,10 @@ export interface LeaderPriorityPorts {
   };
   readonly node: MemberNode;
   readonly state: { readonly cluster: Cluster };
-  readonly verdict: Pick<VerdictKeeper, 'trust' | 'isDiverged' | 'outvotedBy' | 'differing'>;
+  readonly verdict: Pick<
+    VerdictKeeper,
+    'trust' | 'isDiverged' | 'defersToPeers' | 'outvotedBy' | 'differing'
+  >;
   readonly health: Health;
   readonly redirection: Pick<Redirection, 'cause'>;
   readonly events: MemberEvents;

@@ -224,7 +224,7 @@ export class Leadership {
       // must have synced something since the stall was noticed.
       canVote:
         stall?.stage !== 'WAL' && node.status.persistedIndex > (stalled?.persistedIndex ?? 0),
-      isDiverged: verdict.isDiverged,
+      isDiverged: verdict.defersToPeers,
       slowThresholdMs: this.nowMs < this.#cooldownUntilMs ? undefined : this.slowThresholdMs,
       transferee: node.status.transferee,
       tried: this.#attempts?.tried ?? [],

@@ -64,6 +64,7 @@ export interface Situation {
   readonly stall?: { readonly durationMs: number; readonly knownMs: number } | undefined;
   /** Whether the leader itself could vote for its successor, which needs a WAL write. */
   readonly canVote: boolean;
+  /** See `VerdictKeeper.defersToPeers`. */
   readonly isDiverged: boolean;
   /** `--slow-disk-threshold`, while the leader exceeds it. */
   readonly slowThresholdMs?: number | undefined;

@@ -6,13 +6,18 @@ import { fromLatin1 } from '../../../../../src/base/bytes.ts';
 import { FileError } from '../../../../../src/base/ports/file-system.ts';
 import { Provenance } from '../../../../../src/member/runtime/divergence/provenance.ts';
 import { VerdictKeeper } from '../../../../../src/member/runtime/divergence/verdict-keeper.ts';
-import { propose } from '../../../../../src/member/runtime/tasks/async-calls.ts';
+import { propose, reconfigure } from '../../../../../src/member/runtime/tasks/async-calls.ts';
 import { Store } from '../../../../../src/mvcc/index.ts';
 import { CompactionRequest, RangeRequest } from '../../../../../src/pb/index.ts';
 import type { SimMachine } from '../../../../sim/cluster/sim-machine.ts';
 import { SimDisks } from '../../../../sim/sim-disks.ts';
 import { FakeUnaryCall } from '../../../../support/server/fake-calls.ts';
-import { outvoted, restoredAlone, tied } from '../../../../support/server/restored-alone.ts';
+import {
+  outvoted,
+  restoredAlone,
+  startedIntoTie,
+  tied,
+} from '../../../../support/server/restored-alone.ts';
 
 const trustOf = (...machines: SimMachine[]) =>
   machines.map(({ member }) => member?.verdict.trust).join();
@@ -40,7 +45,7 @@ async function tiedWithCopy() {
   third.boot();
   await sim.pass(3000);
   wrong.crash('kill');
-  await sim.run(() => trustOf(third) === 'tied', 30_000, 'a snapshot');
+  await sim.run(() => trustOf(third) === 'tiedAndRejecting', 30_000, 'a snapshot');
   return cluster;
 }
 
@@ -186,9 +191,9 @@ describe('DIVERGE-I6 a tie', () => {
     right.crash('kill');
     await sim.run(() => third.isPublished, 20_000, 'a snapshot');
     await sim.pass(3000);
-    assert.equal(trustOf(third), 'tied');
+    assert.equal(trustOf(third), 'tiedAndRejecting');
     await boot(right);
-    assert.equal(trustOf(wrong, right, third), 'tied,tied,tied');
+    assert.equal(trustOf(wrong, right, third), 'tied,tied,tiedAndRejecting');
     assert.equal(isCopy(third), true);
   });
 
@@ -199,7 +204,7 @@ describe('DIVERGE-I6 a tie', () => {
     await boot(third);
     wrong.boot();
     await sim.pass(25_000);
-    assert.equal(trustOf(wrong, right, third), 'tied,tied,tied');
+    assert.equal(trustOf(wrong, right, third), 'tied,tied,tiedAndRejecting');
     assert.equal(lines('a tie has ended'), 0);
   });
 
@@ -208,7 +213,7 @@ describe('DIVERGE-I6 a tie', () => {
     await fill();
     for (const machine of [right, third]) machine.crash('power');
     await boot(right, third);
-    assert.equal(trustOf(right, third), 'tied,tied');
+    assert.equal(trustOf(right, third), 'tied,tiedAndRejecting');
     wrong.disks = new SimDisks();
     wrong.flags = { initialClusterState: 'existing' };
     wrong.reusesLostId = true;
@@ -226,6 +231,50 @@ describe('DIVERGE-I6 a tie', () => {
     await boot(third);
     assert.equal(trustOf(wrong, third), 'outvoted,trusted');
     assert.equal(third.member?.raft.isLeader, true);
+  });
+});
+
+describe('DIVERGE-I8 a member that starts into a tie', () => {
+  it('rejects clients and votes, while the other side serves; no restart changes that', async () => {
+    const { wrong, right, put, boot, lines } = await startedIntoTie();
+    assert.equal(lines('has started into a tie'), 1);
+    for (const restarted of [[], [wrong], [right], [wrong, right]]) {
+      for (const machine of restarted) machine.crash('power');
+      await boot(wrong, right);
+      assert.equal(trustOf(wrong, right), 'tiedAndRejecting,tied');
+      assert.equal(right.member?.raft.isLeader, true);
+      await put('other');
+    }
+  });
+
+  it('is outvoted when the third member returns', async () => {
+    const { wrong, right, third, boot } = await startedIntoTie();
+    await boot(third);
+    assert.equal(trustOf(wrong, right, third), 'outvoted,trusted,trusted');
+  });
+
+  it('serves if the third member agrees with it after both sides have started into the tie', async () => {
+    const { wrong, right, third, boot } = await restoredAlone();
+    for (const machine of [right, third]) machine.crash('kill');
+    await boot(wrong, right);
+    assert.equal(trustOf(wrong, right), 'tiedAndRejecting,tiedAndRejecting');
+    await boot(third);
+    assert.equal(trustOf(wrong, right, third), 'outvoted,trusted,trusted');
+    assert.equal(right.provenance?.record.hasStartedIntoTie, false);
+  });
+
+  it('serves once the other side is removed', async () => {
+    const { sim, wrong, right, third, boot } = await restoredAlone();
+    const { member } = right.process;
+    const remove = (id: bigint) =>
+      sim.settled(reconfigure((done) => member.reconfiguration.remove(id, done)));
+    const lost = third.process.member.raft.id;
+    third.crash('kill');
+    await boot(wrong);
+    await remove(lost);
+    assert.equal(trustOf(wrong), 'tiedAndRejecting');
+    await remove(member.raft.id);
+    await sim.run(() => trustOf(wrong) === 'trusted', 10_000, 'the end of the tie');
   });
 });
 

@@ -61,7 +61,10 @@ const has =
 describe('a round of summaries', () => {
   it('DIVERGE-I3: a start does not wait for a peer that cannot change the outcome', async () => {
     assert.deepEqual(await settle(has(A), hangs), [0, 0]);
-    assert.deepEqual(await settle(() => '404 page not found', hangs), [0, 0]);
+  });
+
+  it('DIVERGE-I8: a start waits for the only peer that can be compared, which may start a tie', async () => {
+    assert.deepEqual(await settle(() => '404 page not found', has(B, 50)), [100, 0]);
   });
 
   it('DIVERGE-I3: a start waits for a peer that can, and that lags briefly', async () => {

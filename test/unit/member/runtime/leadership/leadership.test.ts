@@ -59,7 +59,7 @@ function leaderOf(peers: Peer[]) {
       events,
       health: { ...health, self: {} },
       state: { cluster: { members, member: () => undefined } },
-      verdict: { isDiverged: false, differing: new Set() },
+      verdict: { isDiverged: false, defersToPeers: false, differing: new Set() },
       transport: { activeSince: (id: bigint) => (peer(id).isDown === true ? undefined : 0) },
       clock: time,
       scheduler: time,

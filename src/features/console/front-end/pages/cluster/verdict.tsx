@@ -112,7 +112,8 @@ function conditionWords(
     case 'stall':
       return t.findings.stalled(name);
     case 'state':
-      return t.findings[member.facts?.isDiverged === true ? 'diverged' : 'repairing'](name);
+      if (member.facts?.isDiverged === true) return t.findings.diverged(name);
+      return t.findings[tiedMembers(cluster).includes(member) ? 'rejectsInTie' : 'repairing'](name);
     case 'mismatch': {
       const all = tiedMembers(cluster);
       return all[0] === member && t.findings.differing(all.map(nameOf).sort().join(', '));

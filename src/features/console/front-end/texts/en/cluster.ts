@@ -98,7 +98,11 @@ export const cluster = {
     ],
     differing: (names: string) => [
       `Members have different data: ${names}`,
-      'They all keep serving, so clients may get different results. Start any member that is down. “etcdutl-ts diff --cluster” shows the keys that differ, and the manual how to break a tie.',
+      'Clients of those that keep serving may get different results. Start any member that is down. “etcdutl-ts diff --cluster” shows the keys that differ, and the manual how to break a tie.',
+    ],
+    rejectsInTie: (name: string) => [
+      `${name} rejects clients`,
+      'It still votes, and serves again if the tie is decided for its data.',
     ],
     repairing: (name: string) => [
       `${name} is repairing diverged data`,
