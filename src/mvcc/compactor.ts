@@ -10,7 +10,7 @@ import { BackendError, Bucket } from '../base/ports/backend.ts';
 import { MetaKey } from './backend/meta.ts';
 import { revisionKey } from './backend/revision-key.ts';
 import { MvccError } from './errors.ts';
-import type { Hashes } from './hash/hashes.ts';
+import type { Hashes, RevisionHash } from './hash/hashes.ts';
 import { KeptRows } from './hash/kept-rows.ts';
 import type { Stretches } from './hash/stretches.ts';
 import { SupersededFilter } from './hash/superseded-filter.ts';
@@ -46,6 +46,8 @@ interface Job {
 }
 
 export class Compactor {
+  /** The hash of the rows that the last compaction has kept, if its own hash is comparable. */
+  keptHash: RevisionHash | undefined;
   readonly #options: CompactorOptions;
   readonly #ports: StorePorts;
   readonly #hashes: Hashes;
@@ -231,6 +233,8 @@ export class Compactor {
     const { hash, isComparable } = pass;
     // As in etcd, a compaction's hash is comparable only if the previous compaction had finished.
     if (!isLate) this.#hashes.addCompactionHash({ ...span, hash, isComparable });
+    this.keptHash =
+      !isLate && isComparable ? { ...span, hash: pass.stretches.checksum() } : undefined;
     compactionObserver.ended({ revision: compactRev, removedRows, hash });
   }
 

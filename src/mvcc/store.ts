@@ -30,7 +30,7 @@ import { revisionKey } from './backend/revision-key.ts';
 import { Compactor } from './compactor.ts';
 import { Defragmenter } from './defragmenter.ts';
 import { MvccError, type OrMvccError } from './errors.ts';
-import { Hashes, type LocalHash, type StoreHash } from './hash/hashes.ts';
+import { Hashes, type LocalHash, type RevisionHash, type StoreHash } from './hash/hashes.ts';
 import { HistoryReader, type ValueLookup } from './history-reader.ts';
 import { KeyBrowser } from './key-browser.ts';
 import { type KeySpan, NO_SLOT } from './key-index.ts';
@@ -372,6 +372,15 @@ export class Store implements History {
   /** The hashes of the most recent finished compactions, by ascending revision. */
   get compactionHashes(): readonly LocalHash[] {
     return this.#hashes.compactionHashes;
+  }
+
+  /**
+   * The hash of all rows up to the compact revision, which that compaction has computed on its way.
+   * Undefined until it has finished, after a restart, and if its hash is not comparable.
+   */
+  get keptHash(): RevisionHash | undefined {
+    const { keptHash } = this.#compactor;
+    return keptHash?.revision === this.#revisions.compact ? keptHash : undefined;
   }
 
   /** The hash of all replicated state, in the background. Applied writes are flushed before. */

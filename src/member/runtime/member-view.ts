@@ -55,7 +55,10 @@ export interface MemberView {
   readonly meters: MemberMeters;
   readonly reconfiguration: Reconfiguration;
   readonly leases: Leases;
-  readonly divergence: Pick<DivergenceCheck, 'respond' | 'settledSummary' | 'isCompared'>;
+  readonly divergence: Pick<
+    DivergenceCheck,
+    'respond' | 'settledSummary' | 'compaction' | 'isCompared'
+  >;
   readonly verdict: Pick<VerdictKeeper, 'isDiverged' | 'defersToPeers' | 'differing'>;
   readonly etcdPeers: {
     readonly awaitsVoterCheck: boolean;

@@ -104,6 +104,14 @@ export class Stretches {
     (stretches[low] as Stretch).hasGarbage = true;
   }
 
+  /** The CRC of all rows, wherever the stretches begin. */
+  checksum(): number {
+    this.#closeLast();
+    const all = new RunningCrc32c();
+    for (const { crc, bytes } of this.#stretches) all.combine(crc, bytes);
+    return all.digest();
+  }
+
   /** The runs that are worth skipping, by ascending revision. */
   intactRuns(): IntactRun[] {
     this.#closeLast();

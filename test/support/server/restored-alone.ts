@@ -19,8 +19,8 @@ import { OPTIONS_DEFAULT } from '../../sim/sim-member.ts';
 const putOf = (key: string, value: string) =>
   PutRequest.create({ key: fromLatin1(key), value: fromLatin1(value) });
 
-/** Leaves `wrong` stopped. */
-export async function restoredAlone({ sendsOlderEntries = true } = {}) {
+/** All three run, with the same data. */
+export async function threeMembers({ sendsOlderEntries = true } = {}) {
   const snapshots = {
     ...OPTIONS_DEFAULT.snapshots,
     snapshotCatchupEntries: 30,
@@ -60,11 +60,6 @@ export async function restoredAlone({ sendsOlderEntries = true } = {}) {
     sim.settled(propose(right.process.member, 'put', putOf(key, value)));
   await boot(wrong, right, third);
   await put('k');
-  await lead(wrong);
-  wrong.crash('kill');
-  await sim.pass(3000);
-  const file = await sim.settled(saveSnapshot(right.process.member));
-  wrong.disks = await restoredDisks(file, wrong, { machines: sim.machines, token: 'etcd-cluster' });
   const compare = [
     Compare.create({ key: fromLatin1('k'), target: CompareTarget.MOD, modRevision: 2 }),
   ];
@@ -94,6 +89,18 @@ export async function restoredAlone({ sendsOlderEntries = true } = {}) {
     },
     lines: (text: string) => printed.filter((line) => line.includes(text)).length,
   };
+}
+
+/** Leaves `wrong` stopped. */
+export async function restoredAlone(options = {}) {
+  const cluster = await threeMembers(options);
+  const { sim, wrong, right, lead } = cluster;
+  await lead(wrong);
+  wrong.crash('kill');
+  await sim.pass(3000);
+  const file = await sim.settled(saveSnapshot(right.process.member));
+  wrong.disks = await restoredDisks(file, wrong, { machines: sim.machines, token: 'etcd-cluster' });
+  return cluster;
 }
 
 export async function outvoted() {

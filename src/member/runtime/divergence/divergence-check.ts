@@ -1,9 +1,9 @@
 /**
- * Gathers the evidence for this member's verdict. It compares summaries with its peers every few
- * seconds, and KV hashes if they could end a verdict, or if auto-repair asks for them.
+ * Gathers the evidence for this member's verdict. It compares summaries and compaction hashes with its peers
+ * every few seconds, and KV hashes if they could end a verdict, or if auto-repair asks for them.
  */
 
-import type { LogIndex, MemberId } from '../../../base/ids.ts';
+import type { LogIndex, MemberId, Revision } from '../../../base/ids.ts';
 import type { Clock } from '../../../base/ports/clock.ts';
 import type { LogFields } from '../../../base/ports/logger.ts';
 import type { Store } from '../../../mvcc/index.ts';
@@ -13,6 +13,7 @@ import { CONDITIONS } from '../health/conditions.ts';
 import type { PeerHealth } from '../health/peer-health.ts';
 import type { MemberEvents } from '../member-events.ts';
 import type { PeriodicTask, PeriodicTasks } from '../periodic-tasks.ts';
+import { type CompactionEvidence, haveSameValues } from './compaction-evidence.ts';
 import { FirstComparison, type FirstComparisonOptions } from './first-comparison.ts';
 import {
   askState,
@@ -80,6 +81,8 @@ export class DivergenceCheck implements PeriodicTask {
   #dueMs = -Infinity;
   #reviewDueMs = -Infinity;
   #hasCaughtUp = false;
+  /** The revision at which the state was loaded or installed. No later row came from a snapshot. */
+  #loadedRevision: Revision;
 
   constructor(
     options: FirstComparisonOptions & {
@@ -91,6 +94,7 @@ export class DivergenceCheck implements PeriodicTask {
     this.#isEnabled = options.divergenceCheck;
     this.hasNeverServed = this.#isEnabled;
     this.#ports = ports;
+    this.#loadedRevision = ports.state.machine.state.store.currentRevision;
     this.keeper = new VerdictKeeper(ports);
     this.firstComparison = new FirstComparison(options, ports);
     ports.events.stateReplaced.on(() => this.#stateReplaced());
@@ -126,6 +130,21 @@ export class DivergenceCheck implements PeriodicTask {
     return [index, summary.revision, summary.keys, summary.digest].join();
   }
 
+  /** For the health report and the `summary` response. */
+  get compaction(): CompactionEvidence | undefined {
+    const { state, provenance } = this.#ports;
+    const { keptHash } = state.machine.state.store;
+    if (!this.#isEnabled || keptHash === undefined) return undefined;
+    return { ...keptHash, isCopy: provenance.isCopy('hashes') };
+  }
+
+  /** Whether equal hashes would confirm all values of a copy. Auto-repair confirms them by itself. */
+  #couldConfirmCopy(own: CompactionEvidence | undefined): boolean {
+    return (
+      own?.isCopy === true && own.revision >= this.#loadedRevision && !this.keeper.hasAutoRepair
+    );
+  }
+
   get logExtent(): LogExtent {
     const { lastIndex, persistedIndex: syncedIndex } = this.#ports.raft;
     return {
@@ -138,9 +157,13 @@ export class DivergenceCheck implements PeriodicTask {
   get #isUnanimous(): boolean {
     const own = this.settledSummary;
     const peers = [...this.#ports.peerHealth.values()];
+    const { compaction } = this;
+    const values = peers.map(({ report }) => haveSameValues(compaction, report.compaction));
     return (
       own !== undefined &&
-      peers.every(({ contact, report }) => contact === 'responds' && report.summary === own)
+      peers.every(({ contact, report }) => contact === 'responds' && report.summary === own) &&
+      !values.includes(false) &&
+      !(values.includes(true) && this.#couldConfirmCopy(compaction))
     );
   }
 
@@ -251,6 +274,7 @@ export class DivergenceCheck implements PeriodicTask {
       undecided: Object.keys(tiesOf(verdict)),
       undecidedStates: tiesOf(verdict),
       log: this.logExtent,
+      compaction: this.compaction,
     } satisfies SummaryResponse);
   }
 
@@ -265,6 +289,7 @@ export class DivergenceCheck implements PeriodicTask {
 
   #stateReplaced(): void {
     const { appliedIndex } = this.#ports.state.machine.state.buffer;
+    this.#loadedRevision = this.#ports.state.machine.state.store.currentRevision;
     this.#history.clear();
     this.#remember(appliedIndex);
     this.#dueMs = -Infinity;
@@ -284,7 +309,8 @@ export class DivergenceCheck implements PeriodicTask {
     const voters = votersOf(cluster);
     const standing = ownStanding(this.keeper.current, this.#isCopy, voters);
     const tiedWith = tiedPeersOf(this.keeper.current);
-    const own = { id: raft.id, index, summary, standing, voters, tiedWith };
+    const { compaction } = this;
+    const own = { id: raft.id, index, summary, compaction, standing, voters, tiedWith };
     const round = new SummaryRound(own, this.#ports);
     const peers = cluster.members.filter(({ id }) => id !== raft.id);
     await round.run(peers, (isSettled) => {
@@ -336,8 +362,10 @@ export class DivergenceCheck implements PeriodicTask {
     this.#withoutSummary = this.#unrefuted.filter((id) => !responses.has(id));
     // No copy is confirmed while any member is in a tie: summaries could be equal by coincidence.
     const isTied = [...responses.values()].some(({ undecided }) => undecided.length > 0);
-    if (comparison.isConfirmed && keeper.trust === 'trusted' && !isTied)
-      this.#ports.provenance.confirmCopy('summaries', own.index);
+    if (comparison.isConfirmed && keeper.trust === 'trusted' && !isTied) {
+      const coversValues = this.#couldConfirmCopy(own.compaction) && round.areValuesConfirmed;
+      this.#ports.provenance.confirmCopy(coversValues ? 'hashes' : 'summaries', own.index);
+    }
     keeper.record(comparison, {});
   }
 
@@ -360,10 +388,25 @@ export class DivergenceCheck implements PeriodicTask {
   }
 }
 
+function stateFields({
+  summary,
+  compaction,
+}: Pick<SummaryResponse, 'summary' | 'compaction'>): LogFields {
+  const values = compaction && { 'compact-revision': compaction.revision, hash: compaction.hash };
+  return { ...summary, ...values };
+}
+
 function fieldsOf({ own, responses }: SummaryRound, ids: readonly MemberId[]): LogFields {
   const summaries = ids.map((id) => {
     const peer = responses.get(id);
-    return [hexId(id), peer?.summary ?? { 'last-index': peer?.lastIndex }] as const;
+    return [
+      hexId(id),
+      peer?.summary ? stateFields(peer) : { 'last-index': peer?.lastIndex },
+    ] as const;
   });
-  return { 'applied-index': own.index, local: own.summary, peers: Object.fromEntries(summaries) };
+  return {
+    'applied-index': own.index,
+    local: stateFields(own),
+    peers: Object.fromEntries(summaries),
+  };
 }

@@ -1,9 +1,10 @@
-/** Collects the peers' summaries at one applied index. */
+/** Collects the peers' summaries at one applied index, and the hashes of their last compactions. */
 
 import type { LogIndex, MemberId } from '../../../base/ids.ts';
 import type { Scheduler } from '../../../base/ports/scheduler.ts';
 import { type ClusterMember, hexId } from '../../cluster/member.ts';
 import type { CallPeer } from '../peers/call-peer.ts';
+import { type CompactionEvidence, haveSameValues } from './compaction-evidence.ts';
 import { type Evidence, type Judgement, judge, type Party } from './judge.ts';
 import type { Summary } from './summary-history.ts';
 import { type PeerSummary, requestSummary } from './summary-rpc.ts';
@@ -27,6 +28,7 @@ export interface SummaryRoundPorts {
 export interface OwnSummary extends Party {
   readonly index: LogIndex;
   readonly summary: Summary;
+  readonly compaction?: CompactionEvidence | undefined;
   /** The voters as of `index`. */
   readonly voters: readonly MemberId[];
   /** The voters with which it is in a tie. If one agrees, hashes are due, and no lagging peer delays them. */
@@ -55,7 +57,28 @@ export class SummaryRound {
   }
 
   get #judgement(): Judgement {
-    return judge(this.own, this.#evidence, this.own.voters);
+    const { own, responses } = this;
+    const evidence = this.#evidence;
+    if (!evidence.some(({ id }) => this.#hasOtherValues(id)))
+      return judge(own, evidence, own.voters);
+    const peers = evidence.map((one) => byValues(one, responses.get(one.id)?.compaction));
+    return judge(byValues(own, own.compaction), peers, own.voters);
+  }
+
+  /** Whether this member's summary and compaction hash both prevail. */
+  get areValuesConfirmed(): boolean {
+    const { own, responses } = this;
+    const peers = this.#evidence.flatMap((one) => {
+      const compaction = responses.get(one.id)?.compaction;
+      return haveSameValues(own.compaction, compaction) === true ? [byValues(one, compaction)] : [];
+    });
+    const { isConfirmed } = judge(byValues(own, own.compaction), peers, own.voters);
+    return isConfirmed && own.compaction !== undefined;
+  }
+
+  #hasOtherValues(id: MemberId): boolean {
+    const peer = this.responses.get(id);
+    return peer !== undefined && differsOnlyInValues(peer, this.own);
   }
 
   /**
@@ -135,7 +158,22 @@ export class SummaryRound {
   }
 }
 
-function evidenceOf({ id, standing, summary, lastIndex }: PeerSummary, own: OwnSummary): Evidence {
+/** A copy repeats its sender's values, even if its summary is confirmed. */
+function byValues<P extends Party>(party: P, compaction: CompactionEvidence | undefined): P {
+  const isCopy = party.standing === 'independent' && compaction?.isCopy === true;
+  return isCopy ? { ...party, standing: 'copy' } : party;
+}
+
+function differsOnlyInValues({ summary, compaction }: PeerSummary, own: OwnSummary): boolean {
+  return (
+    summary !== undefined &&
+    textOf(summary) === textOf(own.summary) &&
+    haveSameValues(own.compaction, compaction) === false
+  );
+}
+
+function evidenceOf(peer: PeerSummary, own: OwnSummary): Evidence {
+  const { id, standing, summary, lastIndex, compaction } = peer;
   if (summary === undefined) {
     // Every quorum has a member that holds any given committed entry. So if the logs of a whole
     // quorum end before `own.index`, that entry is from another history, as when the others were
@@ -144,6 +182,8 @@ function evidenceOf({ id, standing, summary, lastIndex }: PeerSummary, own: OwnS
     return { id, standing, relation: 'unproven', stateId };
   }
   const stateId = textOf(summary);
+  if (differsOnlyInValues(peer, own))
+    return { id, standing, relation: 'differs', stateId: `${stateId} ${compaction?.hash}` };
   if (stateId === textOf(own.summary)) return { id, standing, relation: 'same' };
   return { id, standing, relation: 'differs', stateId };
 }

@@ -5,6 +5,7 @@ import type { LogIndex, MemberId } from '../../../base/ids.ts';
 import { RpcError } from '../../../grpc/index.ts';
 import { type ClusterMember, hexId } from '../../cluster/member.ts';
 import type { CallPeer } from '../peers/call-peer.ts';
+import { type CompactionEvidence, isCompactionEvidence } from './compaction-evidence.ts';
 import { type Standing, standingOf } from './judge.ts';
 import type { Summary } from './summary-history.ts';
 import { areTies, isLogExtent, type LogExtent, type TiedStates } from './tied-states.ts';
@@ -29,6 +30,8 @@ export interface SummaryResponse {
   /** The states of those voters. */
   readonly undecidedStates: TiedStates;
   readonly log: LogExtent;
+  /** See `Store.keptHash`. 0.12.0 never sends it. */
+  readonly compaction?: CompactionEvidence | undefined;
 }
 
 export interface PeerSummary extends Omit<SummaryResponse, 'id'> {
@@ -50,6 +53,7 @@ export async function requestSummary(
       typeof isCopy === 'boolean' &&
       areTies(response.undecided, response.undecidedStates) &&
       isLogExtent(response.log) &&
+      isCompactionEvidence(response.compaction) &&
       [appliedIndex, lastIndex, ...fields].every(Number.isInteger);
     if (!isValid || response.id !== hexId(peer.id)) return undefined;
     return { ...response, id: peer.id, standing: standingOf(isDiverged, isCopy) };

@@ -93,7 +93,7 @@ export class Health {
   }
 
   /** The response to the peer request `health`. */
-  get report(): Required<Omit<PeerReport, 'leadership' | 'summary'>> {
+  get report(): Required<Omit<PeerReport, 'leadership' | 'summary' | 'compaction'>> {
     const { raft, state } = this.#ports;
     const { rejectsClients } = this.stateCondition;
     // More lenient than `SelfCheck.isCutOff`: a ping can take two round trips, so that flag is

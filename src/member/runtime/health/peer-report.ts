@@ -1,6 +1,7 @@
 /** The peer request `health`. */
 import type { LogIndex, Revision, Term } from '../../../base/ids.ts';
 import { RpcError } from '../../../grpc/index.ts';
+import type { RevisionHash } from '../../../mvcc/index.ts';
 import type { ClusterMember } from '../../cluster/member.ts';
 import type { CallPeer } from '../peers/call-peer.ts';
 
@@ -36,6 +37,8 @@ export interface PeerReport {
   readonly compactRevision?: Revision;
   /** See `DivergenceCheck.settledSummary`. */
   readonly summary?: string | undefined;
+  /** See `Store.keptHash`. It only prompts a comparison. */
+  readonly compaction?: RevisionHash | undefined;
   /** Sent only while some member has a priority. */
   readonly leadership?: LeadershipReport | undefined;
 }

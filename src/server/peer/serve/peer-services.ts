@@ -124,6 +124,7 @@ function respond(
         ...member.health.report,
         leadership: member.leaderPriority.report,
         summary: member.divergence.settledSummary,
+        compaction: member.divergence.compaction,
       });
     case 'summary':
       return member.divergence.respond(text);
