@@ -20,7 +20,7 @@ const memory = new ProcessMemory();
 
 const startMember: StartServer = (config, logger) =>
   memory.forMember(config, logger, () => {
-    if (!useHardwareCrc()) logger.info('no hardware CRC-32C on this platform; using JavaScript');
+    if (!useHardwareCrc()) logger.info('no hardware CRC-32 on this platform; using zlib');
     return Server.start(config, logger);
   });
 

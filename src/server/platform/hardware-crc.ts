@@ -1,26 +1,25 @@
-/** Checksums by the CPU's instructions, from an addon that may have no build for this platform. */
+/**
+ * The CRC-32 of row files and key files, from an addon that is three times as fast as zlib, but may have
+ * no build for this platform.
+ */
 import { isMainThread } from 'node:worker_threads';
 import { crc32 as zlibCrc32 } from 'node:zlib';
-import { accelerateCrc32c, type Crc32c } from '../../base/crc32c.ts';
 import { requirePackage } from './installed-files.ts';
 import { guardNative } from './native-calls.ts';
 
-interface CrcAddon {
-  readonly crc32: (bytes: Uint8Array) => number;
-  readonly crc32c: Crc32c;
-}
+type Crc32 = (bytes: Uint8Array) => number;
 
 /** Read when the addon is loaded. Its allocator would reserve 1 GiB for a few bytes per thread. */
 const ARENA_RESERVE = 'MIMALLOC_ARENA_RESERVE';
 
-let chosenCrc32: CrcAddon['crc32'] | undefined;
+let chosenCrc32: Crc32 | undefined;
 
-function loadAddon(): CrcAddon | undefined {
+function loadAddon(): Crc32 | undefined {
   const isSetHere = isMainThread && process.env[ARENA_RESERVE] === undefined;
   if (isSetHere) process.env[ARENA_RESERVE] = '0';
   try {
-    const addon = requirePackage('@node-rs/crc32') as CrcAddon;
-    return { crc32: guardNative(addon.crc32), crc32c: guardNative(addon.crc32c) };
+    const addon = requirePackage('@node-rs/crc32') as { readonly crc32: Crc32 };
+    return guardNative(addon.crc32);
   } catch {
     return undefined;
   } finally {
@@ -29,17 +28,15 @@ function loadAddon(): CrcAddon | undefined {
 }
 
 /**
- * Makes this thread use the addon for the CRC-32C of long inputs. Returns false if the addon is
- * unavailable, in which case the JavaScript implementation stays in use.
+ * Loads the addon now, instead of at the first checksum, when an upgrade may have removed it. Returns
+ * false if it is unavailable.
  */
 export function useHardwareCrc(): boolean {
-  const addon = loadAddon();
-  if (addon !== undefined) accelerateCrc32c(addon.crc32c);
-  return addon !== undefined;
+  return (chosenCrc32 ??= loadAddon() ?? zlibCrc32) !== zlibCrc32;
 }
 
-/** Equivalent to `zlib.crc32`, which is the fallback and is two to four times slower. */
+/** Equivalent to `zlib.crc32`. */
 export function crc32(bytes: Uint8Array): number {
-  chosenCrc32 ??= loadAddon()?.crc32 ?? zlibCrc32;
+  chosenCrc32 ??= loadAddon() ?? zlibCrc32;
   return chosenCrc32(bytes);
 }

@@ -7,7 +7,6 @@ import { WalMeters } from '../../../member/meters/disk-meters.ts';
 import { type LogCommand, LogSession, WalError } from '../../../wal/index.ts';
 import { checkSpace } from '../files/disk-space.ts';
 import { NodeFileSystem } from '../files/node-file-system.ts';
-import { useHardwareCrc } from '../hardware-crc.ts';
 import { threadPort } from '../workers/thread-port.ts';
 import { freeBuffer } from '../workers/transfer-list.ts';
 import { CommandQueue } from './command-queue.ts';
@@ -22,7 +21,6 @@ const GROUPS_PER_TURN = 64;
  */
 const IDLE_STEP_PAUSE_MS = 10;
 
-useHardwareCrc();
 const port = threadPort();
 const queue = new CommandQueue(workerData as SharedArrayBuffer);
 let hasFailed = false;
