@@ -8,11 +8,7 @@ import { sleep } from '../member/runtime/tasks/async-calls.ts';
 import { findDefaultHost } from '../server/platform/dns/default-host.ts';
 import { flushLogs } from '../server/platform/logging/last-lines.ts';
 import { realScheduler } from '../server/platform/real-ports.ts';
-import {
-  type Notified,
-  type ServiceState,
-  startSystemdNotifier,
-} from '../server/platform/systemd-notify.ts';
+import { type Notify, startSystemdNotifier } from '../server/platform/systemd-notify.ts';
 import {
   catchOutputErrors,
   hasBrokenPipe,
@@ -47,8 +43,8 @@ export interface CommandHost {
   /** Calls `listener` on SIGHUP, which then no longer terminates the process. */
   readonly onHangup: (listener: () => void) => void;
   readonly sleep: (ms: number) => Promise<void>;
-  /** Notifies systemd (sd_notify) and never rejects. Undefined without `NOTIFY_SOCKET`. */
-  readonly notify: ((state: ServiceState) => Promise<Notified>) | undefined;
+  /** Notifies systemd (sd_notify). Undefined without `NOTIFY_SOCKET`. */
+  readonly notify: Notify | undefined;
   /** Sets up garbage collection for the gRPC proxy. Only a program that owns its process has it. */
   readonly limitProxyMemory?: (plan: MemoryPlan) => void;
   /** Calls `handle` on an uncaught exception or rejection. The process exits unless it is contained. */

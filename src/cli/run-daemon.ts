@@ -75,7 +75,7 @@ export async function runDaemon(
   // must cause a graceful shutdown.
   const ending = serve(host, { ...daemon, server }, logger);
   server.announce();
-  void notifyReady(host, logger);
+  notifyReady(host, logger);
   if (daemon.welcome !== undefined && server.access !== undefined) {
     host.printError(daemon.welcome(server.access));
   }
@@ -96,15 +96,12 @@ function handleUncaught(error: unknown, logger: NamedLogger): 'contained' | 'fat
 }
 
 /** Sends `READY=1` to systemd. A failure is only logged. */
-async function notifyReady({ notify }: CommandHost, logger: NamedLogger): Promise<void> {
+function notifyReady({ notify }: CommandHost, logger: NamedLogger): void {
   if (notify === undefined) return;
   logger.info('notifying init daemon');
-  const notified = await notify('READY=1');
-  if ('sender' in notified) {
-    logger.info('successfully notified init daemon', { sender: notified.sender });
-  } else {
-    logger.error('failed to notify systemd for readiness', { failures: notified.failures });
-  }
+  const error = notify('READY=1');
+  if (error === undefined) logger.info('successfully notified init daemon');
+  else logger.error('failed to notify systemd for readiness', { error });
 }
 
 /** Log fields for an error. An error without a code is a bug, so its stack trace is included. */
@@ -144,11 +141,10 @@ async function serve(
       logger.info('received signal; shutting down', { signal: GO_SIGNALS[ending.signal] });
     }
     logger.info(`closing ${what}`, about);
-    const notification = host.notify?.('STOPPING=1');
+    host.notify?.('STOPPING=1');
     const stopped = server.stop().then(() => true);
     const stopMsMax = Math.max(STOP_MS_MAX, writingMsMax + CLOSING_MS);
     const inTime = await Promise.race([stopped, host.sleep(stopMsMax).then(() => false)]);
-    await notification;
     if (inTime) logger.info(`closed ${what}`, about);
     else logger.warn('the member did not stop in time', { 'timeout-ms': stopMsMax });
     return ending;

@@ -17,7 +17,7 @@ export function preventCoreFiles(): void {
   // Node's diagnostic reports are off by default. The environment may hold a backup's credentials.
   Object.assign(process.report, { excludeEnv: true });
   try {
-    // Without the optional addon a core file is still written, but has no memory in it.
+    // Under a hard limit of 0, `setrlimit` fails and a crash collector gets the core. It then has no memory.
     writeFileSync('/proc/self/coredump_filter', '0');
   } catch {
     // Not Linux, or a sandbox without that file.

@@ -1,9 +1,12 @@
-/** Functions of the C library that Node lacks, called through Koffi's addon, which is optional. */
+/** Functions of the C library that Node lacks, called through Koffi's addon for Linux. */
+import { getSystemErrorMessage } from 'node:util';
+import { defined } from '../../base/assert.ts';
 import { requirePackage } from './installed-files.ts';
 import { guardNative, guardNativeAsync } from './native-calls.ts';
 
 /** The part of Koffi's addon that is used here. */
 interface Koffi {
+  errno(): number;
   load(library: string): { func(declaration: string): CFunction & { async: CFunction } };
 }
 
@@ -28,6 +31,12 @@ export function libraryFunction(library: string, declaration: string): CFunction
   if (!functions.has(declaration))
     functions.set(declaration, guardNative(load)(library, declaration));
   return functions.get(declaration);
+}
+
+/** Describes the `errno` of this thread's last synchronous call, which must have failed. */
+export function lastErrorText(): string {
+  const addon = defined(koffi, 'a C function must have been called');
+  return getSystemErrorMessage(-guardNative(() => addon.errno())());
 }
 
 function load(library: string, declaration: string): CFunction | undefined {

@@ -2,23 +2,20 @@
 import assert from 'node:assert/strict';
 import { type ChildProcessByStdio, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
 import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { IGNORED_SIGNALS } from '../../../src/server/platform/signals.ts';
-import { notifySystemd, SENDERS } from '../../../src/server/platform/systemd-notify.ts';
 import { untilLogged } from '../../support/member-log.ts';
 import { MemberProcess } from '../../support/processes.ts';
-import { until } from '../../support/until.ts';
 
 const WITHOUT_KOFFI = fileURLToPath(new URL('without-koffi.cjs', import.meta.url));
 
 const LISTENER = `
-import json, os, socket, struct, sys
+import json, socket, struct, sys
 address = sys.argv[1]
 receiver = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
 receiver.setsockopt(socket.SOL_SOCKET, socket.SO_PASSCRED, 1)
@@ -26,9 +23,6 @@ receiver.bind("\\0" + address[1:] if address[0] == "@" else address)
 print(json.dumps("listening"), flush=True)
 while True:
     data, extra, _, _ = receiver.recvmsg(4096, 1024)
-    # systemd-notify waits until the descriptor that it has sent is closed.
-    for _, kind, value in extra:
-        if kind == socket.SCM_RIGHTS: os.close(struct.unpack("i", value)[0])
     pid = [struct.unpack("3i", value)[0] for _, kind, value in extra if kind == socket.SCM_CREDENTIALS]
     print(json.dumps({"lines": data.decode().split(), "pid": pid[0]}), flush=True)
 `;
@@ -97,27 +91,7 @@ async function withListener(
   }
 }
 
-const isRoot = process.getuid?.() === 0;
-
 describe('systemd readiness', { skip: lacks('python3') }, () => {
-  for (const kind of ['path', 'abstract'] as const) {
-    for (const [i, sender] of SENDERS.entries()) {
-      const title = `sender ${i + 1}, ${sender.command}, to an address of kind ${kind}`;
-      const isPrivileged = isRoot && sender.command !== 'perl';
-      it(`${title} -> one message${isPrivileged ? ' with the PID of this process' : ''}`, {
-        skip: lacks(sender.command),
-      }, async () => {
-        await withListener(kind, async (listener, socket) => {
-          const sent = notifySystemd({ socket, state: 'READY=1', timeoutMs: 10_000 }, [sender]);
-          const message = await listener.next();
-          assert.ok(message.lines.includes('READY=1'), JSON.stringify(message));
-          if (isPrivileged) assert.equal(message.pid, process.pid);
-          assert.deepEqual(await sent, { sender: sender.command });
-        });
-      });
-    }
-  }
-
   it('a member notifies systemd when it is ready and when it stops', async () => {
     await withListener('path', async (listener, socket) => {
       process.env['NOTIFY_SOCKET'] = socket;
@@ -127,11 +101,9 @@ describe('systemd readiness', { skip: lacks('python3') }, () => {
         const ready = await listener.next();
         assert.ok(ready.lines.includes('READY=1'), JSON.stringify(ready));
         assert.equal(ready.pid, member.pid);
-        assert.deepEqual(await listener.next(), ready, 'it is repeated');
         await untilLogged(member, /ready to serve client requests[^]*notifying init daemon/);
         await member.stop();
-        let stopping = await listener.next();
-        while (stopping.lines.includes('READY=1')) stopping = await listener.next();
+        const stopping = await listener.next();
         assert.ok(stopping.lines.includes('STOPPING=1'), JSON.stringify(stopping));
       } finally {
         await member.dispose();
@@ -163,43 +135,16 @@ describe('systemd readiness', { skip: lacks('python3') }, () => {
     });
   }
 
-  it('without the addon, watchdog pings continue after signals to all processes, and after the relay is killed', {
-    skip: lacks('systemd-notify'),
-  }, async () => {
-    await withListener('path', async (listener, socket) => {
-      const variables = [`NOTIFY_SOCKET=${socket}`, 'WATCHDOG_USEC=800000'];
-      const command = ['env', ...variables, `NODE_OPTIONS=--require=${WITHOUT_KOFFI}`] as const;
-      const place = { address: '127.0.0.1', command };
-      const member = await MemberProcess.start({
-        kind: 'etcd-ts',
-        place,
-        flags: ['--auto-reload'],
-      });
-      const relay = (): number =>
-        Number(execFileSync('pgrep', ['-P', String(member.pid), '-x', 'sh'], { encoding: 'utf8' }));
-      const pings = async (): Promise<void> => {
-        for (let seen = 0; seen < 5;)
-          if ((await listener.next()).lines.includes('WATCHDOG=1')) seen++;
-      };
-      try {
-        await pings();
-        const first = relay();
-        for (const signal of ['SIGHUP', ...IGNORED_SIGNALS]) {
-          process.kill(first, signal);
-          process.kill(member.pid, signal);
-        }
-        await pings();
-        assert.equal(relay(), first);
-        process.kill(first, 'SIGKILL');
-        await until('a new relay', () => {
-          const children = readFileSync(`/proc/${member.pid}/task/${member.pid}/children`, 'utf8');
-          return children !== '' && Number(children) !== first;
-        });
-        await pings();
-      } finally {
-        await member.dispose();
-      }
-    });
+  it('without the addon -> the member serves, and its log names the remedy', async (t) => {
+    const command = [
+      'env',
+      'NOTIFY_SOCKET=@none',
+      `NODE_OPTIONS=--require=${WITHOUT_KOFFI}`,
+    ] as const;
+    const place = { address: '127.0.0.1', command };
+    const member = await MemberProcess.start({ kind: 'etcd-ts', place });
+    t.after(() => member.dispose());
+    await untilLogged(member, /failed to notify systemd for readiness.*--omit=optional/);
   });
 
   it('a missing notify socket -> the member serves, and logs the failure', async () => {
@@ -207,7 +152,7 @@ describe('systemd readiness', { skip: lacks('python3') }, () => {
     const member = await MemberProcess.start({ kind: 'etcd-ts' });
     delete process.env['NOTIFY_SOCKET'];
     try {
-      await untilLogged(member, /failed to notify systemd for readiness.*No such file/);
+      await untilLogged(member, /failed to notify systemd for readiness.*no such file/);
     } finally {
       await member.dispose();
     }

@@ -283,7 +283,7 @@ describe('run-etcd: systemd notifications', () => {
     const events: string[] = [];
     const notify: CommandHost['notify'] = (state) => {
       events.push(state);
-      return Promise.resolve({ sender: 'a program' });
+      return undefined;
     };
     await runEtcd({ ...host, notify }, (...given) => {
       events.push('started');
@@ -295,12 +295,12 @@ describe('run-etcd: systemd notifications', () => {
 
   it('a failed notification is logged, and the member keeps running', async () => {
     const { host, log } = fixture(['run'], Promise.resolve('SIGTERM'));
-    const failures = ['systemd-notify: ENOENT', 'perl: ENOENT'];
-    const notify: CommandHost['notify'] = () => Promise.resolve({ failures });
+    const error = 'sendto /run/x: no such file or directory';
+    const notify: CommandHost['notify'] = () => error;
     assert.deepEqual(await runEtcd({ ...host, notify }, stubServer({})), { signal: 'SIGTERM' });
     const line = log().find(({ msg }) => msg === 'failed to notify systemd for readiness');
     assert.equal(line?.level, 'error');
-    assert.deepEqual((line as { failures?: unknown } | undefined)?.failures, failures);
+    assert.deepEqual((line as { error?: unknown } | undefined)?.error, error);
   });
 
   it('sends no notification if startup fails', async () => {
