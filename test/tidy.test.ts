@@ -232,6 +232,8 @@ const ENTRY_POINTS = [
   'src/features/console/front-end/main.tsx',
   'src/library/index.ts',
   'src/library/entry.ts',
+  // Ambient declarations, which cannot be imported.
+  'src/base/node-zlib.d.ts',
 ];
 
 /** Files that no other file of the product imports, entry points aside. */
