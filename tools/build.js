@@ -49,7 +49,7 @@ function compileElsewhere() {
 if (process.env.npm_config_global === 'true' && process.env._PACOTE_NO_PREPARE_) {
   process.stderr.write(
     'npm cannot install a git URL with --global. In two steps it can:\n' +
-      '  npm pack <URL> && npm install --global ./etcd-ts-*.tgz\n',
+      '  npm pack --allow-git=all <URL> && npm install --global ./etcd-ts-*.tgz\n',
   );
   process.exit(1);
 }

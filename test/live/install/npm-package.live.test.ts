@@ -58,7 +58,8 @@ describe('the npm package', () => {
     // The `prepare` script would rebuild `dist` while other tests use it.
     const args = ['pack', ROOT, '--json', '--ignore-scripts', '--pack-destination', folder];
     const { stdout, stderr } = await run('npm', args, { timeoutMs: 120_000 });
-    const [first] = JSON.parse(stdout) as Packed[];
+    // npm 11 prints a list, and npm 12 an object by package name.
+    const [first] = Object.values(JSON.parse(stdout) as Record<string, Packed>);
     packed = first ?? assert.fail(stderr);
   });
 
