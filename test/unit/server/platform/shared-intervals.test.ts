@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import type * as SharedIntervals from '../../../../src/server/platform/shared-intervals.ts';
+import { moduleUrl } from '../../../support/project.ts';
 
 /** A separate instance: other tests in this process have started the module's real timer. */
-const MODULE = '../../../../src/server/platform/shared-intervals.js?mocked';
+const MODULE = `${moduleUrl('src/server/platform/shared-intervals').href}?mocked`;
 
 it('tasks of several periods -> each keeps its rate, all run at the same ticks, and none after its cancel', async (t) => {
   const { shareInterval } = (await import(MODULE)) as typeof SharedIntervals;

@@ -39,7 +39,7 @@ describe('journal-output', () => {
     logger.fatal('e');
     await until('the last line', () => received.text.includes('"e"'));
     const [name = '', ...lines] = received.text.split('\n');
-    assert.match(name, /^(journal-output\.test|all-unit)$/);
+    assert.match(name, /^(journal-output\.test|all-unit)(\.ts)?$/);
     assert.deepEqual(lines.slice(0, 6), ['', '6', '1', '0', '0', '0']);
     assert.deepEqual(
       lines.slice(6).map((line) => line.replace(/^(<\d>\{"level":"\w+").*/, '$1')),

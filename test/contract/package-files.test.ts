@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { existsSync, readFileSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import { describe, it } from 'node:test';
-import { ROOT } from '../../support/project.ts';
+import { ROOT } from '../support/project.ts';
 
 const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8');
 const { files, scripts } = JSON.parse(read('package.json')) as {
