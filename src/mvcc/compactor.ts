@@ -46,8 +46,6 @@ interface Job {
 }
 
 export class Compactor {
-  /** The hash of the rows that the last compaction has kept, if its own hash is comparable. */
-  keptHash: RevisionHash | undefined;
   readonly #options: CompactorOptions;
   readonly #ports: StorePorts;
   readonly #hashes: Hashes;
@@ -56,6 +54,7 @@ export class Compactor {
   #pass: RemovalPass | undefined;
   /** The rows that the last compaction of this store has kept. */
   #stretches: Stretches | undefined;
+  #keptHash: RevisionHash | undefined;
   #removedBytes = 0;
   /** What {@link removedBytes} will be once the queued compactions have finished. */
   #removableBytes = 0;
@@ -88,6 +87,14 @@ export class Compactor {
     const { buffer } = this.#ports;
     if (this.#jobs.length === 0 && buffer.bytesFlushed >= this.#removalsEnd) return undefined;
     return this.#options.rowBytes() + this.#removedBytes - this.#removableBytes;
+  }
+
+  /**
+   * The hash of all rows up to the compact revision, which that compaction has computed on its way.
+   * Undefined until it has finished, after a restart, and if its own hash is not comparable.
+   */
+  get keptHash(): RevisionHash | undefined {
+    return this.#jobs.length === 0 && !this.#isClosed ? this.#keptHash : undefined;
   }
 
   get task(): StoreTask | undefined {
@@ -233,7 +240,7 @@ export class Compactor {
     const { hash, isComparable } = pass;
     // As in etcd, a compaction's hash is comparable only if the previous compaction had finished.
     if (!isLate) this.#hashes.addCompactionHash({ ...span, hash, isComparable });
-    this.keptHash =
+    this.#keptHash =
       !isLate && isComparable ? { ...span, hash: pass.stretches.checksum() } : undefined;
     compactionObserver.ended({ revision: compactRev, removedRows, hash });
   }

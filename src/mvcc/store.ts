@@ -20,7 +20,6 @@ import {
   type PutRequest,
   type PutResponse,
   type RangeRequest,
-  type RequestOp,
   ResponseHeader,
   type TxnRequest,
   type TxnResponse,
@@ -30,7 +29,7 @@ import { revisionKey } from './backend/revision-key.ts';
 import { Compactor } from './compactor.ts';
 import { Defragmenter } from './defragmenter.ts';
 import { MvccError, type OrMvccError } from './errors.ts';
-import { Hashes, type LocalHash, type RevisionHash, type StoreHash } from './hash/hashes.ts';
+import { Hashes, type LocalHash, type StoreHash } from './hash/hashes.ts';
 import { HistoryReader, type ValueLookup } from './history-reader.ts';
 import { KeyBrowser } from './key-browser.ts';
 import { type KeySpan, NO_SLOT } from './key-index.ts';
@@ -66,16 +65,16 @@ export class Store implements History {
   readonly counters: StoreCounters;
   readonly browser: KeyBrowser;
   readonly ranges: RangeReader;
+  readonly executor: TxnExecutor;
+  readonly compactor: Compactor;
   readonly cache: StorePorts['values'];
   readonly #previous: PreviousValues;
   readonly #ports: StorePorts;
   readonly #revisions: RevisionState;
   readonly #values: StoredValues;
-  readonly #executor: TxnExecutor;
   readonly #slices: SliceRunner;
   readonly #history: HistoryReader;
   readonly #hashes: Hashes;
-  readonly #compactor: Compactor;
   readonly #defragmenter: Defragmenter;
   readonly #pauses: Pauses;
   readonly #sliceKeysMax: number;
@@ -106,7 +105,7 @@ export class Store implements History {
       sliceKeysMax: options.sliceKeysMax,
     });
     const previous = (this.#previous = new PreviousValues(ports, this.#values, revisions));
-    this.#executor = new TxnExecutor({
+    this.executor = new TxnExecutor({
       previous,
       index: ports.index,
       leases: ports.leases,
@@ -116,9 +115,9 @@ export class Store implements History {
     });
     this.#slices = slices;
     this.#history = new HistoryReader(ports, this.#values, revisions);
-    this.#hashes = new Hashes(ports, revisions, () => this.#compactor.task !== undefined);
+    this.#hashes = new Hashes(ports, revisions, () => this.compactor.task !== undefined);
     this.#defragmenter = new Defragmenter(ports, revisions);
-    this.#compactor = new Compactor(
+    this.compactor = new Compactor(
       {
         batchLimit: options.compactionBatchLimit,
         sliceKeysMax: options.sliceKeysMax,
@@ -146,7 +145,7 @@ export class Store implements History {
     const { scheduledCompactRev: scheduled, finishedCompactRev } = start.meta;
     const finished = finishedCompactRev ?? COMPACT_NONE;
     if (scheduled !== undefined && scheduled > finished) {
-      store.#compactor.resume({ compactRev: scheduled, prevCompactRev: finished });
+      store.compactor.resume({ compactRev: scheduled, prevCompactRev: finished });
     }
     return store;
   }
@@ -157,7 +156,7 @@ export class Store implements History {
   }
 
   get tasks(): StoreTask[] {
-    return [this.#compactor.task, this.#defragmenter.task].filter((task) => task !== undefined);
+    return [this.compactor.task, this.#defragmenter.task].filter((task) => task !== undefined);
   }
 
   /** Number of live keys. */
@@ -212,13 +211,8 @@ export class Store implements History {
     const revision = oldestRevision(request, this.#revisions);
     const reading = { revision, caller, spool: this.ranges.spoolFor(caller) };
     return this.#work.run(() =>
-      this.ranges.serve(reading, () => new TxnScan(this.#executor, request, reading)),
+      this.ranges.serve(reading, () => new TxnScan(this.executor, request, reading)),
     );
-  }
-
-  /** The error with which `ops` would fail now, as the chosen branch of a txn. Ignores nested txns. */
-  checkOperations(ops: readonly RequestOp[]): MvccError | undefined {
-    return this.#executor.check(ops);
   }
 
   /** Keeps `rows` in sync with this store from now on, for other threads to read. */
@@ -279,12 +273,12 @@ export class Store implements History {
    * new revision.
    */
   put(request: PutRequest, isAwaited = true): OrMvccError<PutResponse> | Steps<PutResponse> {
-    const error = this.#executor.checkPut(request);
+    const error = this.executor.checkPut(request);
     if (error !== undefined) return error;
     const txn = this.#begin(isAwaited);
-    const response = this.#executor.put(request, txn);
+    const response = this.executor.put(request, txn);
     if (response === MISS)
-      return new SlicedTxn(this.#executor, txn, this.#sliceKeysMax).put(request);
+      return new SlicedTxn(this.executor, txn, this.#sliceKeysMax).put(request);
     this.counters.end();
     txn.commit();
     return response;
@@ -315,7 +309,7 @@ export class Store implements History {
   }
 
   #beginSliced(isAwaited: boolean): SlicedTxn {
-    return new SlicedTxn(this.#executor, this.#begin(isAwaited), this.#sliceKeysMax);
+    return new SlicedTxn(this.executor, this.#begin(isAwaited), this.#sliceKeysMax);
   }
 
   #begin(isAwaited: boolean): WriteTxn {
@@ -344,7 +338,7 @@ export class Store implements History {
     this.#revisions.compact = revision;
     this.#ports.buffer.put(Bucket.meta, MetaKey.scheduledCompactRev, revisionKey(revision, 0));
     this.#ports.sink.compacted(revision);
-    this.#compactor.enqueue({ compactRev: revision, prevCompactRev: compact });
+    this.compactor.enqueue({ compactRev: revision, prevCompactRev: compact });
     return CompactionResponse.create({ header: ResponseHeader.create({ revision: current }) });
   }
 
@@ -353,7 +347,7 @@ export class Store implements History {
    * the store closes first, or with BackendError if the flush fails.
    */
   compactionsSettled(): Promise<void> {
-    return this.#compactor.settled();
+    return this.compactor.settled();
   }
 
   /**
@@ -372,15 +366,6 @@ export class Store implements History {
   /** The hashes of the most recent finished compactions, by ascending revision. */
   get compactionHashes(): readonly LocalHash[] {
     return this.#hashes.compactionHashes;
-  }
-
-  /**
-   * The hash of all rows up to the compact revision, which that compaction has computed on its way.
-   * Undefined until it has finished, after a restart, and if its hash is not comparable.
-   */
-  get keptHash(): RevisionHash | undefined {
-    const { keptHash } = this.#compactor;
-    return keptHash?.revision === this.#revisions.compact ? keptHash : undefined;
   }
 
   /** The hash of all replicated state, in the background. Applied writes are flushed before. */
@@ -457,12 +442,12 @@ export class Store implements History {
 
   /** See {@link Compactor.bytesAfterCompaction}. */
   get bytesAfterCompaction(): number | undefined {
-    return this.#compactor.bytesAfterCompaction;
+    return this.compactor.bytesAfterCompaction;
   }
 
   /** Bytes of the rows of bucket `key`, keys included, without those compactions have removed. */
   get rowBytes(): number {
-    return this.#restoredBytes + this.#ports.buffer.rowBytesWritten - this.#compactor.removedBytes;
+    return this.#restoredBytes + this.#ports.buffer.rowBytesWritten - this.compactor.removedBytes;
   }
 
   /** The number of revisions in the key index. */
@@ -497,7 +482,7 @@ export class Store implements History {
     this.#isClosed = true;
     this.#pauses.endAll();
     await Promise.all([
-      this.#compactor.close(),
+      this.compactor.close(),
       this.ranges.ended(),
       this.#hashes.close(),
       this.#defragmenter.close(),
@@ -507,7 +492,7 @@ export class Store implements History {
 
   checkInvariants(): void {
     checkRevisionState(this.#revisions);
-    for (const part of [this.ranges, this.#compactor, this.#hashes]) part.checkInvariants();
+    for (const part of [this.ranges, this.compactor, this.#hashes]) part.checkInvariants();
     for (const part of [this.#ports.index, this.cache, this.#ports.buffer]) part.checkInvariants();
   }
 }

@@ -21,7 +21,7 @@ export function hasDroppedRanges(txn: TxnRequest, clusterVersion: string | undef
 
 /** The error of a branch that fails for the revision of a range in the store's present state. */
 export function rangeError(ops: readonly RequestOp[], store: Store): MvccError | undefined {
-  const error = store.checkOperations(ops);
+  const error = store.executor.check(ops);
   const isOfRange = error?.code === 'MVCC_COMPACTED' || error?.code === 'MVCC_FUTURE_REVISION';
   return isOfRange ? error : undefined;
 }

@@ -133,7 +133,7 @@ export class DivergenceCheck implements PeriodicTask {
   /** For the health report and the `summary` response. */
   get compaction(): CompactionEvidence | undefined {
     const { state, provenance } = this.#ports;
-    const { keptHash } = state.machine.state.store;
+    const { keptHash } = state.machine.state.store.compactor;
     if (!this.#isEnabled || keptHash === undefined) return undefined;
     return { ...keptHash, isCopy: provenance.isCopy('hashes') };
   }

@@ -30,7 +30,7 @@ export interface SummaryResponse {
   /** The states of those voters. */
   readonly undecidedStates: TiedStates;
   readonly log: LogExtent;
-  /** See `Store.keptHash`. 0.12.0 never sends it. */
+  /** See `Compactor.keptHash`. 0.12.0 never sends it. */
   readonly compaction?: CompactionEvidence | undefined;
 }
 

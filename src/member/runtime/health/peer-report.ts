@@ -37,7 +37,7 @@ export interface PeerReport {
   readonly compactRevision?: Revision;
   /** See `DivergenceCheck.settledSummary`. */
   readonly summary?: string | undefined;
-  /** See `Store.keptHash`. It only prompts a comparison. */
+  /** See `Compactor.keptHash`. It only prompts a comparison. */
   readonly compaction?: RevisionHash | undefined;
   /** Sent only while some member has a priority. */
   readonly leadership?: LeadershipReport | undefined;

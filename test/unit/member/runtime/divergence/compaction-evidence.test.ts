@@ -121,8 +121,11 @@ describe('DIVERGE-I9 the hash of a compaction', () => {
     await compact();
     await copyTo(third);
     await compact();
-    assert.equal(new Set(sim.machines.map(({ member }) => member?.store.keptHash?.hash)).size, 1);
-    assert.notEqual(right.member?.store.keptHash, undefined);
+    assert.equal(
+      new Set(sim.machines.map(({ member }) => member?.store.compactor.keptHash?.hash)).size,
+      1,
+    );
+    assert.notEqual(right.member?.store.compactor.keptHash, undefined);
     assert.equal(lines('differs from'), 0);
   });
 
