@@ -166,9 +166,10 @@ describe('remedies', { skip: liveSkipReason('etcd', 'etcdctl', 'etcdutl'), concu
     for (const member of [wrong, right]) member.spawn();
     for (const member of [wrong, right]) {
       await comes(STARTED_INTO_TIE, () => page(member, '/readyz'));
-      assert.match(member.log, /started into a tie.*diff --cluster.*--force-new-cluster/);
+      await comes(/started into a tie.*etcdutl-ts diff.*--force-new-cluster/, () => member.log);
     }
-    assert.match(await utl('diff', '--cluster', `--endpoints=${right.endpoint}`), /modified at 3/);
+    const endpoints = `--endpoints=${right.endpoint},${wrong.endpoint}`;
+    assert.match(await utl('diff', endpoints), /modified at 3/);
     await force(cluster, right);
     await allServe(RIGHT, right);
   });

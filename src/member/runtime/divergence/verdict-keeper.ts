@@ -33,7 +33,7 @@ const OUTVOTED = "this member's state differs from that of a quorum";
 const REMEDY =
   'run "etcdutl-ts diff --cluster" to see the keys that differ. Then stop this member and keep a copy of its data directory. If the other members have the right data, replace it with "etcdutl-ts member replace". If it has the right data itself, stop the others, and rebuild the cluster from it (docs/guide/lost-quorum.md)';
 const TIE_REMEDY =
-  'start the members that are down, each with its own data. If the tie remains, run "etcdutl-ts diff --cluster" to see the keys that differ. If a member with the right data serves clients, remove this member through it (docs/corruption.md#breaking-a-tie). If none does, stop all members, keep copies of their data directories, and start the one with the right data once with --force-new-cluster (docs/guide/lost-quorum.md)';
+  'start the members that are down, each with its own data. If the tie remains, run "etcdutl-ts diff" with the --endpoints of the running members to see the keys that differ. If a member with the right data serves clients, remove this member through it (docs/corruption.md#breaking-a-tie). If none does, stop all members, keep copies of their data directories, and start the one with the right data once with --force-new-cluster (docs/guide/lost-quorum.md)';
 
 /**
  * Binds a stored verdict to its backend (DIVERGE-I4). No snapshot or export has bucket `own`, so the
