@@ -148,7 +148,7 @@ describe('the console names causes', () => {
     await Visitor.visit(t, member, async (v) => {
       await v.open('cluster');
       await v.role('alert').getByText('Members have different data: m1, m3').waitFor();
-      await v.role('alert').getByText('m3 rejects clients').waitFor();
+      await v.seesNo('is repairing');
       await second.restart();
       await v.role('alert').getByText('The data of m3 differs from that of a quorum').waitFor();
       await v.seesNo('Members have different data');

@@ -113,7 +113,7 @@ function conditionWords(
       return t.findings.stalled(name);
     case 'state':
       if (member.facts?.isDiverged === true) return t.findings.diverged(name);
-      return t.findings[tiedMembers(cluster).includes(member) ? 'rejectsInTie' : 'repairing'](name);
+      return !tiedMembers(cluster).includes(member) && t.findings.repairing(name);
     case 'mismatch': {
       const all = tiedMembers(cluster);
       return all[0] === member && t.findings.differing(all.map(nameOf).sort().join(', '));

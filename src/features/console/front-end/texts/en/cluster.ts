@@ -98,11 +98,7 @@ export const cluster = {
     ],
     differing: (names: string) => [
       `Members have different data: ${names}`,
-      'Clients of those that keep serving may get different results. Start any member that is down. “etcdutl-ts diff --cluster” shows the keys that differ, and the manual how to break a tie.',
-    ],
-    rejectsInTie: (name: string) => [
-      `${name} rejects clients`,
-      'It still votes, and serves again if the tie is decided for its data.',
+      'A member that started into this tie rejects clients; the others may give different results. Start any member that is down. “etcdutl-ts diff --cluster” shows the keys that differ, and the manual how to break a tie.',
     ],
     repairing: (name: string) => [
       `${name} is repairing diverged data`,

@@ -91,11 +91,7 @@ export const cluster: typeof english = {
     ],
     differing: (names) => [
       `成员之间的数据不一致：${names}`,
-      '仍在提供服务的成员可能向客户端返回不同的结果。请启动已停止的成员。“etcdutl-ts diff --cluster”可显示不一致的键，处理方法见手册。',
-    ],
-    rejectsInTie: (name) => [
-      `${name} 拒绝客户端请求`,
-      '它仍参与投票；如果其数据被确认为正确，它将恢复服务。',
+      '启动时即发现不一致的成员会拒绝客户端请求，其余成员可能返回不同的结果。请启动已停止的成员。“etcdutl-ts diff --cluster”可显示不一致的键，处理方法见手册。',
     ],
     repairing: (name) => [`${name} 正在修复不一致的数据`, '修复完成之前，它会拒绝客户端请求。'],
     noBackup: (name) => [`${name} 上的备份失败`, '最近的写入可能无法恢复。'],
