@@ -2,7 +2,7 @@
  * Handles signals as a Go program such as etcd does, where Node would exit or open its debugger.
  * Must parse on old versions of Node; see `node-version.ts`.
  */
-import { closeSync, readFileSync } from 'node:fs';
+import { closeSync, readFileSync, readlinkSync } from 'node:fs';
 import { isatty } from 'node:tty';
 
 /**
@@ -70,6 +70,8 @@ export interface LaunchTraces {
   readonly parentStatus: string;
   /** The text of `/proc/self/fdinfo/0`. */
   readonly stdinInfo: string;
+  /** The file that stdout goes to. */
+  readonly stdout: string;
 }
 
 /**
@@ -80,24 +82,30 @@ function isHangupIgnored(): boolean {
   const { _: startedProgram = '' } = process.env;
   return showsNohup({
     startedProgram,
-    parentStatus: textOf(`/proc/${process.ppid}/status`),
-    stdinInfo: textOf('/proc/self/fdinfo/0'),
+    parentStatus: textOf(() => readFileSync(`/proc/${process.ppid}/status`, 'utf8')),
+    stdinInfo: textOf(() => readFileSync('/proc/self/fdinfo/0', 'utf8')),
+    stdout: textOf(() => readlinkSync('/proc/self/fd/1')),
   });
 }
 
 export function showsNohup(traces: LaunchTraces): boolean {
-  const { startedProgram, parentStatus, stdinInfo } = traces;
+  const { startedProgram, parentStatus, stdinInfo, stdout } = traces;
   // SIGHUP is the lowest bit of the mask. Children inherit ignored signals.
   const isIgnoredByParent = /^SigIgn:\s*[\da-f]*[13579bdf]$/m.test(parentStatus);
   // nohup replaces a terminal on stdin with a write-only descriptor.
   const isStdinUnreadable = /^flags:\s*[0-7]*[15]$/m.test(stdinInfo);
-  return /(?:^|\/)nohup$/.test(startedProgram) || isIgnoredByParent || isStdinUnreadable;
+  return (
+    /(?:^|\/)nohup$/.test(startedProgram) ||
+    stdout.endsWith('/nohup.out') ||
+    isIgnoredByParent ||
+    isStdinUnreadable
+  );
 }
 
-/** Returns '' on a system without `/proc`. */
-function textOf(path: string): string {
+/** Returns '' if `read` throws, as it does without `/proc`. */
+function textOf(read: () => string): string {
   try {
-    return readFileSync(path, 'utf8');
+    return read();
   } catch {
     return '';
   }
