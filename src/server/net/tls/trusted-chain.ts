@@ -34,8 +34,9 @@ export interface TrustRules {
 /** Limit on the candidate issuers tried in one verification, as in Go. */
 export const SIGNATURE_CHECKS_MAX = 100;
 
-/** Extended key usage OIDs, in hex. */
 const ORGANIZATION = '2.5.4.10';
+
+/** Extended key usage OIDs, in hex. */
 const ANY_USAGE = '551d2500';
 const USAGES = { server: '2b06010505070301', client: '2b06010505070302' } as const;
 
