@@ -180,11 +180,16 @@ export async function textRows(
 }
 
 /** Reads a backend's consistent index (0 if it has none), then closes the backend. */
-async function appliedIndex({ source, close }: StoppedState): Promise<LogIndex> {
+export async function appliedIndexOf({ source }: StoppedState): Promise<LogIndex> {
+  const meta = await textRows(source, 'meta');
+  return readAnyFacts([meta.get('consistent_index')]).index;
+}
+
+/** Closes `state`. */
+async function appliedIndex(state: StoppedState): Promise<LogIndex> {
   try {
-    const meta = await textRows(source, 'meta');
-    return readAnyFacts([meta.get('consistent_index')]).index;
+    return await appliedIndexOf(state);
   } finally {
-    await close();
+    await state.close();
   }
 }

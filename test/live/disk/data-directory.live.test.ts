@@ -316,11 +316,21 @@ describe('a start that the data contradicts', { skip }, () => {
     ];
     await utl('snapshot', 'restore', `${folder}/saved.db`, `--data-dir=${member.dataDir}`, ...urls);
     const cause = /from before the restore .* another WAL in \S+\/member\/wal/;
+    const rejectedOffline = async (): Promise<void> => {
+      const source = [`--data-dir=${member.dataDir}`, `--wal-dir=${folder}/wal`];
+      for (const command of [['check'], ['backup', `--backup-dir=${folder}/copy`]]) {
+        const result = await run(process.execPath, [ETCDUTL_TS, ...command, ...source]);
+        assert.notEqual(result.code, 0);
+        assert.match(result.stdout + result.stderr, /from before the restore/);
+      }
+    };
     assert.match(await member.dryRun(), cause);
+    await rejectedOffline();
     member.spawn();
     assert.equal(await member.exited, 1);
     await member.restart('--wal-dir=');
     await member.stop();
+    await rejectedOffline();
     await refusedThenRemedied(member, cause);
     await member.restart();
     assert.equal(await ctl(member, 'get', '--prefix', ''), 'k\nsaved\n');

@@ -23,6 +23,7 @@ import { type DataDirPaths, openStoppedState, type StoppedState } from '../open-
 import type { StoppedPorts } from '../ports.ts';
 import { readOnlyPorts } from '../read-only.ts';
 import { checkPages } from '../snapshot-status.ts';
+import { checkStoppedWalOwner } from '../stopped-wal-owner.ts';
 import { checkHistory, type HistoryFacts } from './check-history.ts';
 import { checkLog, type LogFacts } from './check-log.ts';
 import { checkSmallRows, type SmallFacts } from './check-small-rows.ts';
@@ -64,6 +65,8 @@ export async function checkDataDir(paths: DataDirPaths, given: CheckPorts): Prom
     if (log !== undefined && state !== undefined) {
       await checkWalMatchesBackend(log, state, { paths, ports, findings });
     }
+    if (log !== undefined && opened !== undefined && findings.count === 0)
+      await findings.of(paths.wal, () => checkStoppedWalOwner(opened, log.contents, ports));
     if (log !== undefined && opened?.layout === 'etcd-ts' && findings.count === 0) {
       await findings.of(paths.database, () =>
         checkDatabaseMatchesWal(opened.backend, log, paths, ports),

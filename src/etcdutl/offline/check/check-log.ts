@@ -22,9 +22,9 @@ import {
   type SnapshotId,
   startSnapshot,
   validSnapshots,
-  type WalContents,
 } from '../../../wal/index.ts';
 import type { DataDirPaths } from '../open-data-dir.ts';
+import type { StoppedLog } from '../stopped-log.ts';
 import type { Findings } from './findings.ts';
 
 export interface LogFacts {
@@ -35,6 +35,7 @@ export interface LogFacts {
   /** Index of the last entry, or of the snapshot when no entry follows it. */
   readonly lastIndex: LogIndex;
   readonly hardState: HardState;
+  readonly contents: StoppedLog;
   /** Undefined for an index before the snapshot's or after `lastIndex`. */
   termAt(index: LogIndex): number | undefined;
 }
@@ -64,7 +65,7 @@ export async function checkLog(
   if (log === undefined) return undefined;
   noteTornTail(log, findings, wal);
   for (const entry of log.entries) checkEntry(entry, findings, wal);
-  return factsOf(log, { index: start.index, term: start.term });
+  return factsOf({ ...log, ...from }, { index: start.index, term: start.term });
 }
 
 const SNAPSHOT_NAME = /^([0-9a-f]{16})-([0-9a-f]{16})\.snap$/;
@@ -122,7 +123,8 @@ function checkEntry({ index, type, data }: Entry, findings: Findings, wal: strin
   }
 }
 
-function factsOf({ metadata, hardState, entries }: WalContents, snapshot: SnapshotId): LogFacts {
+function factsOf(contents: StoppedLog, snapshot: SnapshotId): LogFacts {
+  const { metadata, hardState, entries } = contents;
   const { nodeID: member, clusterID: cluster } = walIdentity(metadata);
   return {
     member,
@@ -130,6 +132,7 @@ function factsOf({ metadata, hardState, entries }: WalContents, snapshot: Snapsh
     snapshot,
     lastIndex: snapshot.index + entries.length,
     hardState,
+    contents,
     termAt: (index) =>
       index === snapshot.index ? snapshot.term : entries[index - snapshot.index - 1]?.term,
   };

@@ -33,6 +33,7 @@ import { OfflineError } from '../errors.ts';
 import { type DataDirPaths, openStoppedState, type StoppedState } from '../open-data-dir.ts';
 import { readOnlyPorts } from '../read-only.ts';
 import { readStoppedLog, type StoppedLog } from '../stopped-log.ts';
+import { checkStoppedWalOwner } from '../stopped-wal-owner.ts';
 import { checkDestinationEmpty, writeDataDir } from '../write-data-dir.ts';
 import { checkHasWal } from './check-migration.ts';
 import type { MigratePorts } from './migrate-own.ts';
@@ -61,7 +62,9 @@ export async function backup(options: BackupOptions, ports: MigratePorts): Promi
     const log = readStoppedLog(paths, ports.files);
     const { nodeID: member, clusterID: cluster } = walIdentity(log.metadata);
     const placeholder = placeholderMember(options.wallMs);
-    if (!withV3) await checkNoV2Keys(state.source, log);
+    // A start cannot check the copy, in which the placeholder has replaced the members.
+    if (withV3) await checkStoppedWalOwner(state, log, ports);
+    else await checkNoV2Keys(state.source, log);
     const source = withV3 ? state.source : NO_ROWS;
     const edits = withV3 ? editsFor(placeholder) : emptyDatabaseEdits(placeholder, log);
     await writeDataDir(
