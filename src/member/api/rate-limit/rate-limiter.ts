@@ -2,7 +2,7 @@
  * Enforces the rate limits of `--limits-file`. A call must pass every rule that matches it, or it
  * is rejected with ResourceExhausted. Each member keeps its own token buckets.
  */
-import type { Identity } from '../../../auth/index.ts';
+import { type Identity, ROOT } from '../../../auth/index.ts';
 import { CodedError } from '../../../base/coded-error.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
 import type { Scheduler } from '../../../base/ports/scheduler.ts';
@@ -15,7 +15,7 @@ import type { Member } from '../../runtime/member.ts';
 import type { PendingCall } from '../admission-checks.ts';
 import { type Callers, certifiedName } from '../callers.ts';
 import { operationOf } from '../decoded-request.ts';
-import { isRange, type Keys, keysOf, keysVisited, touches } from './request-cost.ts';
+import { isDeletion, isRange, type Keys, keysOf, keysVisited, touches } from './request-cost.ts';
 import { type Excess, TokenBucket } from './token-bucket.ts';
 
 /**
@@ -101,7 +101,9 @@ export class RateLimiter {
     const ranges = keys.filter(isRange);
     const nowMs = member.clock.monotonicMs();
     const buckets: TokenBucket[] = [];
+    const freesSpace = operation !== undefined && isDeletion(operation);
     for (const limit of this.#limits.values()) {
+      if (freesSpace && limit.span !== undefined) continue;
       const bucket = bucketOf(limit, identity.username, certifiedName(call) ?? '', keys);
       const excess = bucket?.excess(nowMs, ranges.length > 0);
       if (excess !== undefined) return this.#reject(call, limit, excess);
@@ -162,6 +164,8 @@ function bucketOf(
   keys: readonly Keys[],
 ): TokenBucket | undefined {
   if (!matches(rule.user, user) || !matches(rule.commonName, name)) return undefined;
+  // An operator must be able to clean up after the clients that have used up a rule.
+  if (user === ROOT && rule.user !== ROOT && rule.commonName !== name) return undefined;
   if (span !== undefined && !keys.some((some) => touches(some, span))) return undefined;
   const caller = `${rule.user === '*' ? user : ''}\0${rule.commonName === '*' ? name : ''}`;
   const bucket = buckets.getOrInsertComputed(caller, () => new TokenBucket(rule));

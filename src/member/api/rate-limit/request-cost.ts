@@ -14,17 +14,31 @@ export interface Keys {
 
 /**
  * The keys and ranges that a request names. For a transaction, those of its comparisons and of both
- * branches, since it is not known yet which will run.
+ * branches, since it is not known yet which will run. Without comparisons, `failure` never does:
+ * the gRPC proxy checks permissions that way.
  */
 export function keysOf({ kind, request }: KeyRequest): Keys[] {
   if (kind === 'range' || kind === 'put' || kind === 'deleteRange') return [request];
   if (kind !== 'txn') return [];
-  const operationKeys = [...request.success, ...request.failure].flatMap((op): Keys | Keys[] =>
+  const failure = request.compare.length === 0 ? [] : request.failure;
+  const operationKeys = [...request.success, ...failure].flatMap((op): Keys | Keys[] =>
     op.requestTxn === undefined
       ? (op.requestRange ?? op.requestPut ?? op.requestDeleteRange ?? [])
       : keysOf({ kind, request: op.requestTxn }),
   );
   return [...request.compare, ...operationKeys];
+}
+
+/** A delete, or a guarded one as Kubernetes sends it, which reads single keys if its comparison fails. */
+export function isDeletion({ kind, request }: KeyRequest): boolean {
+  if (kind !== 'txn') return kind === 'deleteRange';
+  return (
+    request.success.length > 0 &&
+    request.success.every((op) => op.requestDeleteRange !== undefined) &&
+    request.failure.every(
+      ({ requestRange }) => requestRange !== undefined && !isRange(requestRange),
+    )
+  );
 }
 
 export function isRange(keys: Keys): keys is Required<Keys> {

@@ -8,6 +8,8 @@ import {
 import { unaryHandler } from '../../../../src/member/api/relayed/main-thread-methods.ts';
 import { readLimits } from '../../../../src/member/config/limits-file.ts';
 import {
+  Compare,
+  DeleteRangeRequest,
   KVService,
   LeaseService,
   type MethodDescriptor,
@@ -18,6 +20,7 @@ import {
   TxnRequest,
 } from '../../../../src/pb/index.ts';
 import { SimMember } from '../../../sim/sim-member.ts';
+import { usersMember } from '../../../support/core/auth/sim-users.ts';
 import { FakeBidiCall, FakeUnaryCall } from '../../../support/server/fake-calls.ts';
 import { written } from '../../../support/server/requests.ts';
 import { simServices } from '../../../support/server/sim-services.ts';
@@ -100,10 +103,53 @@ describe('rate limits', () => {
     for (const outside of [keys('/a'), keys('/a0'), keys('/', '/a/'), keys('/a0', '\0')])
       assert.equal(served(1, outside), 1);
     const requestTxn = TxnRequest.create({
+      compare: [Compare.create(keys('other'))],
       failure: [RequestOp.create({ requestRange: RangeRequest.create(keys('/a/1')) })],
     });
     send(KVService.methods.Txn, { success: [RequestOp.create({ requestTxn })] });
     assert.deepEqual(limits.refusals, { r: 6 });
+  });
+
+  it('a used-up prefix rule -> deletes and the permission checks of the proxy pass', async () => {
+    const { send, served, limits } = await limitedBy('prefix: /a/, requests-per-second: 1');
+    assert.equal(served(1, keys('/a/1')), 1);
+    const read = (end = '') => [
+      RequestOp.create({ requestRange: RangeRequest.create(keys('/a/1', end)) }),
+    ];
+    const guarded = {
+      compare: [Compare.create(keys('/a/1'))],
+      success: [RequestOp.create({ requestDeleteRange: DeleteRangeRequest.create(keys('/a/1')) })],
+    };
+    send(KVService.methods.DeleteRange, keys('/a/', '/a0'));
+    send(KVService.methods.Txn, { ...guarded, failure: read() });
+    send(KVService.methods.Txn, { failure: read('/a0') });
+    assert.deepEqual(limits.refusals, { r: 0 });
+    send(KVService.methods.Txn, { ...guarded, failure: read('/a0') });
+    assert.deepEqual(limits.refusals, { r: 1 });
+  });
+
+  it('root -> limited only by a rule that names it', async () => {
+    const { member, scheduler, random } = (await usersMember()).sim;
+    const { table, limits } = simServices({ member, scheduler, random });
+    const rules = [
+      'user: "*"',
+      'common-name: "*"',
+      'prefix: /a/',
+      'user: root',
+      'common-name: root',
+    ];
+    const refusals = [];
+    for (const [name, rule] of rules.entries()) {
+      const file = `limits: [{name: r${name}, ${rule}, requests-per-second: 1}]`;
+      limits.use(await readLimits(utf8Bytes(file)));
+      for (let at = 0; at < 2; at++) {
+        const call = Object.assign(new FakeUnaryCall(), { clientCommonName: 'root' });
+        const request = RangeRequest.encode(RangeRequest.create(keys('/a/1')));
+        unaryHandler(table, KVService.methods.Range.path)(call, request);
+      }
+      refusals.push(...Object.values(limits.refusals));
+    }
+    assert.deepEqual(refusals, [0, 0, 0, 1, 1]);
   });
 
   it('response bytes are charged; range-keys charges scanned keys and limits only ranges', async () => {
