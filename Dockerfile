@@ -28,8 +28,7 @@ FROM node:26-trixie-slim
 RUN mkdir -m 1777 /var/lib/etcd
 COPY --from=gcr.io/etcd-development/etcd:v3.7.1 /usr/local/bin/etcdctl /usr/local/bin/
 COPY --from=build /image /
-# Compiled code, which also serves on a read-only root. Newer releases of Node.js 26 share a portable
-# cache between users; with the others, only root finds it.
+# Compiled code, which also serves on a read-only root. All users share a portable cache.
 ENV NODE_COMPILE_CACHE=/opt/etcd-ts/compile-cache NODE_COMPILE_CACHE_PORTABLE=1
 RUN mkdir $NODE_COMPILE_CACHE && etcd --version && etcdutl version && chmod -R a+rX $NODE_COMPILE_CACHE
 # Without --data-dir the data is in <name>.etcd here, with a configuration file, too.
