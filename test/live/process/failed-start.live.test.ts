@@ -189,13 +189,9 @@ describe('START-I1 a start that fails leaves nothing open', () => {
     await assertFailsCleanly(starting, /aborted by the test/);
   });
 
-  it('serve: aborted while a connection thread starts -> leaks only one descriptor', async () => {
-    const starting = start(
-      newDirectory(),
-      ['--connection-threads=1'],
-      'starting connection threads',
-    );
-    await assert.rejects(starting, /aborted by the test/);
-    await assertReleased({ ...idle, descriptors: idle.descriptors + 1 });
+  it('serve: aborted while a connection thread starts', async () => {
+    const starting = () =>
+      start(newDirectory(), ['--connection-threads=1'], 'starting connection threads');
+    await assertFailsCleanly(starting, /aborted by the test/);
   });
 });
