@@ -4,7 +4,7 @@
  *
  * Stretches are kept in memory only, so the first compaction of a store reads all rows.
  */
-import { RunningCrc32c } from '../../base/crc32c.ts';
+import { combineCrc32c, RunningCrc32c } from '../../base/crc32c.ts';
 import type { Revision } from '../../base/ids.ts';
 import type { KeyRow, RowsSum } from './kv-hash.ts';
 
@@ -44,6 +44,8 @@ export class Stretches {
   readonly #stretches: Stretch[] = [];
   /** The CRC of the last stretch, whose own field is not up to date before it is closed. */
   readonly #crc = new RunningCrc32c();
+  /** The CRC of all stretches but the last. Combining them at the end would take too long for one turn. */
+  #crcBeforeLast = 0;
 
   constructor({ rowBytes, rows, stretchRowsMin }: StretchOptions) {
     this.#bytesMin = Math.max(STRETCH_BYTES_MIN, rowBytes / STRETCHES_PER_STORE);
@@ -86,7 +88,8 @@ export class Stretches {
   }
 
   #push(stretch: Stretch): void {
-    this.#closeLast();
+    // Also closes the last stretch.
+    this.#crcBeforeLast = this.checksum();
     this.#stretches.push(stretch);
     this.#crc.restart(stretch.crc);
   }
@@ -107,9 +110,8 @@ export class Stretches {
   /** The CRC of all rows, wherever the stretches begin. */
   checksum(): number {
     this.#closeLast();
-    const all = new RunningCrc32c();
-    for (const { crc, bytes } of this.#stretches) all.combine(crc, bytes);
-    return all.digest();
+    const last = this.#stretches.at(-1);
+    return last === undefined ? 0 : combineCrc32c(this.#crcBeforeLast, last.crc, last.bytes);
   }
 
   /** The runs that are worth skipping, by ascending revision. */
