@@ -187,7 +187,10 @@ class KvService {
       call.changedKeys = hasWritten(response);
       return this.#encode(TxnResponse, response);
     });
-    this.#member.propose('txn', isNested ? nestRanges(request) : request, done, { identity, call });
+    if (!isNested) return this.#member.propose('txn', request, done, { identity, call });
+    const nested = nestRanges(request);
+    const addedBytes = TxnRequest.encode(nested).length - TxnRequest.encode(request).length;
+    this.#member.propose('txn', nested, done, { identity, call, addedBytes });
   }
 
   compact(call: UnaryCall, request: CompactionRequest): void {

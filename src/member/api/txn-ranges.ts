@@ -34,7 +34,9 @@ export async function chosenRangeError(
   const [ifTrue, ifFalse] = [rangeError(success, store), rangeError(failure, store)];
   const result = await store.readTxn(TxnRequest.create({ compare }));
   if (result instanceof MvccError) return undefined;
-  return result.succeeded ? ifTrue : ifFalse;
+  const error = result.succeeded ? ifTrue : ifFalse;
+  // The compares may have waited for a write, which may have created the revision.
+  return error && rangeError(result.succeeded ? success : failure, store);
 }
 
 /**

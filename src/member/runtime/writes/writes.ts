@@ -54,6 +54,8 @@ export interface Requester {
   readonly call?: WriteCall;
   /** Exempts a request that the server has built itself from `--max-request-bytes`. */
   readonly isInternal?: boolean;
+  /** What the server has added to a client's request, which that limit does not count either. */
+  readonly addedBytes?: number;
 }
 
 export interface WritesOptions {
@@ -277,7 +279,7 @@ export class Writes {
     kind: K,
     request: RequestOf[K],
     done: Done<K>,
-    { identity = NOBODY, call, isInternal }: Requester,
+    { identity = NOBODY, call, isInternal, addedBytes = 0 }: Requester,
   ): Write | ServerError {
     const { ids, clock, wake } = this.#ports;
     if (this.#isStopped) return serverStopped();
@@ -285,7 +287,7 @@ export class Writes {
     const id = ids.next();
     const header = { ID: id, username: identity.username, authRevision: identity.revision };
     const encoded = encodeEntryData(header, kind, request);
-    if (encoded.length > this.#options.maxRequestBytes && isInternal !== true)
+    if (encoded.length - addedBytes > this.#options.maxRequestBytes && isInternal !== true)
       return new ServerError('SERVER_REQUEST_TOO_LARGE', 'request is too large');
     const data = this.#entries.copy(encoded);
     const startMs = clock.monotonicMs();

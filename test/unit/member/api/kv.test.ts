@@ -161,6 +161,40 @@ describe('kv service: a range in a txn that writes, below cluster version 3.7', 
     );
     assert.equal(sim.member.store.currentRevision, 5);
   });
+
+  it('a write creates the revision, and chooses its branch, while the compares wait -> applied', async (t) => {
+    const { sim, txn } = await compacted(t);
+    const { store } = sim.member;
+    const readTxn = store.readTxn.bind(store);
+    const release = Promise.withResolvers<void>();
+    const waiting = t.mock.method(store, 'readTxn', (request: TxnRequest) =>
+      release.promise.then(() => readTxn(request)),
+    );
+    const compare = [Compare.create({ key, version: 4 })];
+    const call = txn({ compare, success: [write, read(5)] });
+    await sim.until(() => waiting.mock.callCount() > 0);
+    await written(sim, 'a', '5');
+    release.resolve();
+    assert.equal((await answered(sim, call, TxnResponse)).succeeded, true);
+  });
+
+  it('--max-request-bytes -> applies to the txn as the client has sent it', async (t) => {
+    const { sim, txn } = await compacted(t);
+    const reads = Array.from({ length: 100 }, () => read(4));
+    const ofSize = (bytes: number) => {
+      const withValue = (length: number) => {
+        const requestPut = PutRequest.create({ key, value: new Uint8Array(length) });
+        return TxnRequest.create({ success: [...reads, RequestOp.create({ requestPut })] });
+      };
+      return txn(withValue(2 * bytes - TxnRequest.encode(withValue(bytes)).length));
+    };
+    const limit = 1.5 * 2 ** 20;
+    // The entry's header takes less than 30 bytes.
+    await answered(sim, ofSize(limit - 30), TxnResponse);
+    const tooLarge = ofSize(limit);
+    await sim.until(() => tooLarge.isOver);
+    assert.match(tooLarge.failure?.message ?? '', /request is too large/);
+  });
 });
 
 describe('kv service: compaction', () => {
