@@ -192,6 +192,7 @@ describe('clusters with a past', { skip: oldEtcdsSkipReason(), concurrency: 2 },
         const refused = await launch();
         assert.equal(await refused.exited, 1, start);
         assert.match(refused.log, LENIENT);
+        assert.ok(refused.log.includes(`etcdctl member remove ${await a.idOf(own)}`));
         assert.doesNotMatch(refused.log, /ready to serve client requests/);
       }
       await launchAll('3.5', [a, b]);

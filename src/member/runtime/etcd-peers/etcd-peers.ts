@@ -73,8 +73,9 @@ export class EtcdPeers {
     // One other voter has no quorum without this member, and could not even remove it.
     const isNeeded = member.cluster.members.filter(({ isLearner }) => !isLearner).length <= 2;
     const [facts, others] = [this.#facts(), this.#others()];
+    const removal = `. The quorum already counts this member: before you restart another, run "etcdctl member remove ${hexId(member.cluster.localId)}", and later add this one again with an empty data directory`;
     if (etcdQueries !== undefined && !isNeeded && others.length > 0 && dependsOnReleases(facts))
-      await checkNewVoter(facts, others, etcdQueries);
+      await checkNewVoter(facts, others, etcdQueries, removal);
     this.#setAwaitsVoterCheck(false);
   }
 

@@ -16,13 +16,17 @@ export interface EtcdQueries {
   members(member: ClusterMember): Promise<readonly ClusterMember[] | undefined>;
 }
 
-/** Rejects with SERVER_START_REFUSED if a new voter's data would diverge from that of `others`. */
+/**
+ * Rejects with SERVER_START_REFUSED if a new voter's data would diverge from that of `others`.
+ * `moreRemedy` follows the remedy.
+ */
 export async function checkNewVoter(
   facts: ClusterFacts,
   others: readonly ClusterMember[],
   queries: Pick<EtcdQueries, 'releases'>,
+  moreRemedy = '',
 ): Promise<void> {
   if (!dependsOnReleases(facts)) return;
   const found = applyDifference(facts, await queries.releases(others));
-  if (found !== undefined) throw startRefused(found.cause, found.remedy);
+  if (found !== undefined) throw startRefused(found.cause, found.remedy + moreRemedy);
 }
