@@ -19,9 +19,13 @@ export function hasDroppedRanges(txn: TxnRequest, clusterVersion: string | undef
   );
 }
 
-/** The error of a branch that fails for the revision of a range in the store's present state. */
+/**
+ * The error of a branch that fails for the revision of a range in the store's present state. A range
+ * after a nested txn is left to apply, since that txn may fail first.
+ */
 export function rangeError(ops: readonly RequestOp[], store: Store): MvccError | undefined {
-  const error = store.executor.check(ops);
+  const nestedAt = ops.findIndex(({ requestTxn }) => requestTxn !== undefined);
+  const error = store.executor.check(nestedAt < 0 ? ops : ops.slice(0, nestedAt));
   const isOfRange = error?.code === 'MVCC_COMPACTED' || error?.code === 'MVCC_FUTURE_REVISION';
   return isOfRange ? error : undefined;
 }

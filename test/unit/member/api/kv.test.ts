@@ -162,6 +162,15 @@ describe('kv service: a range in a txn that writes, below cluster version 3.7', 
     assert.equal(sim.member.store.currentRevision, 5);
   });
 
+  it('an earlier nested txn fails too -> its error, as in etcd', async (t) => {
+    const { sim, txn } = await compacted(t);
+    const success = [RequestOp.create({ requestPut: PutRequest.create({ key, lease: 5n }) })];
+    const nested = RequestOp.create({ requestTxn: TxnRequest.create({ success }) });
+    const call = txn({ success: [nested, read(2)] });
+    await sim.until(() => call.isOver);
+    assert.match(call.failure?.message ?? '', /lease not found/);
+  });
+
   it('a write creates the revision, and chooses its branch, while the compares wait -> applied', async (t) => {
     const { sim, txn } = await compacted(t);
     const { store } = sim.member;
