@@ -76,7 +76,8 @@ export class AgreementRules {
     const { name, leadership } = replica;
     if (leadership === undefined) return [];
     const peers = running.filter((other) => other.leadership === leadership);
-    if (replica.isStopped) {
+    // Includes a member that has started into a tie, which the rule `unavailable` exempts.
+    if (replica.member.verdict.defersToPeers) {
       const same = peers.filter((one) => replica.sharesHistoryWith(one));
       const counted = same.filter(({ isStopped, isCounted }) => isCounted && !isStopped);
       const isSound =
