@@ -31,7 +31,7 @@ export function checkNotSeparate(
   log: ReadLog,
   { files, logger }: { readonly files: FileSystem; readonly logger: Logger },
 ): void {
-  if (config.forceNewCluster) return;
+  if (config.initialClusterState !== 'new' || config.forceNewCluster) return;
   const listed = listedUrls(config.initialCluster);
   const own = listed.length > 1 ? alwaysAlone(log) : undefined;
   if (own === undefined) return;
@@ -44,13 +44,12 @@ export function checkNotSeparate(
     .toReversed()
     .map((path) => `mv ${shellWord(path)} ${shellWord(freePath(files, `${path}.alone`))}`);
   const hint =
-    `To be part of that cluster without this data, run ${moves.join(' && ')}, and start again. ` +
-    'To keep this data, on one machine only: start it with an --initial-cluster that names only itself, ' +
+    `To form that cluster without this data, run ${moves.join(' && ')}, and start again. ` +
+    'To keep this data, on one machine only: start it with --initial-cluster-state existing, ' +
     `set its URL with etcdctl member update ${hexId(own.id)} --peer-urls, and add the others with etcdctl member add`;
   const isListed = listed.flat().some((url) => own.peerURLs.includes(url));
   if (!isListed && wasBootstrapped(log, files)) throw startRefused(cause, hint);
-  // A cluster that is being scaled up has these flags before it has the members.
-  if (config.initialClusterState === 'new') logger.warn(cause, { hint });
+  logger.warn(cause, { hint });
 }
 
 /** The peer URLs of each member. A member with data starts even if this flag is invalid. */

@@ -31,9 +31,8 @@ const [add, remove] = [
 const update = (url: string): LogShape => ({
   changes: [['ConfChangeUpdateNode', memberOf(1n, url)]],
 });
-const EXISTING: Settings = { initialClusterState: 'existing' };
 
-describe('STORAGE-I21: a sole member with the flags of a cluster of several', () => {
+describe('STORAGE-I21: a sole member with the flags of a new cluster of several', () => {
   const cases: [string, LogShape, Settings, string][] = [
     ['it bootstrapped alone', { writes: 'ab' }, {}, 'refuses'],
     ['its URL was changed to another that is not listed', update('http://c:2380'), {}, 'refuses'],
@@ -43,9 +42,7 @@ describe('STORAGE-I21: a sole member with the flags of a cluster of several', ()
     ['the cluster has grown', { changes: [add] }, {}, 'starts'],
     ['the cluster has grown and shrunk', { changes: [add, remove] }, {}, 'starts'],
     ['it has just joined', { member: 2n, added: [1n] }, {}, 'starts'],
-    ['it has the flags that member add prints', {}, EXISTING, 'refuses'],
-    ['it is listed, and about to be joined', update('http://a:2380'), EXISTING, 'starts'],
-    ['it has just joined, with those flags', { member: 2n, added: [1n] }, EXISTING, 'starts'],
+    ['the state is existing', {}, { initialClusterState: 'existing' }, 'starts'],
     ['--force-new-cluster', {}, { forceNewCluster: true }, 'starts'],
     [
       'the flag names one member with two URLs',
