@@ -96,6 +96,8 @@ describe('divergence', { skip: liveSkipReason('etcd', 'etcdctl', 'etcdutl') }, (
       restarted.spawn();
       await comes(STARTED_INTO_TIE, () => page(restored, '/readyz'));
       await comes(/^OK$/m, () => ctl(b, 'put', 'other', 'v'));
+      // If it restarted before its next comparison, it would start into the tie too.
+      await comes(/^200 .*state differs from that of m0/, () => page(b, '/health'));
       assert.match(await page(restored, '/v2/keys/'), /^503 .*has diverged/);
       for (const path of ['kv/range', 'kv/put', 'watch', 'lease/grant', 'lock/lock']) {
         const init = { method: 'POST', body: '{"key":"aw==","name":"aw=="}' };
