@@ -129,7 +129,7 @@ function changed(draw: Draw, path: string, text: string): string {
   const { random } = draw;
   // A valid response with another hash or summary rightly raises an alarm, or fails a start.
   const keepSummary = (name: string, value: unknown): unknown =>
-    name === 'summary' ? new Verbatim(JSON.stringify(value)) : value;
+    name === 'summary' || name === 'compaction' ? new Verbatim(JSON.stringify(value)) : value;
   if (path === '/members/hashkv') return isOdd(draw) ? text.slice(0, -2) : text;
   if (path === '/version' && isOdd(draw))
     return JSON.stringify({ etcdserver: oddVersion(random), etcdcluster: oddVersion(random) });
