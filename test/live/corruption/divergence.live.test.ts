@@ -25,6 +25,9 @@ async function clusterOf(t: TestContext, kind: ('etcd' | 'etcd-ts')[]): Promise<
   return cluster;
 }
 
+// One test sets --connection-threads, and a flag together with its variable is an error.
+delete process.env['ETCD_CONNECTION_THREADS'];
+
 describe('divergence', { skip: liveSkipReason('etcd', 'etcdctl', 'etcdutl') }, () => {
   it('on etcd, a member that is restored alone serves another state', async (t) => {
     const [restored, b] = await restoreAlone(await clusterOf(t, ['etcd', 'etcd', 'etcd']));

@@ -75,8 +75,13 @@ it('the main thread of a serving member changes no file', { skip }, async (t) =>
   await call(client, '/etcdserverpb.KV/Compact', { revision, physical: true });
   await call(client, '/etcdserverpb.Maintenance/Defragment', {});
   follower.signal('SIGCONT');
+  const transfers = (): string[] =>
+    cluster.members.flatMap(
+      ({ log }) => log.match(/^.*(snapshot"|from the WAL|became leader).*$/gm) ?? [],
+    );
   await until(
-    'the follower has installed a snapshot, and removed its previous backend',
+    () =>
+      `the follower has installed a snapshot, and removed its previous backend:\n${transfers().join('\n')}`,
     () => !readdirSync(join(follower.dataDir, 'member/kv')).includes('1'),
   );
   for (const line of ['created a new WAL segment', 'saved snapshot', 'wrote the database file'])
