@@ -22,6 +22,11 @@ async function loseDisk(member: MemberProcess): Promise<void> {
   rmSync(member.dataDir, { recursive: true });
 }
 
+/** On loopback, a member listens for its cluster for only 0.3 s, which peers on a busy machine can miss. */
+function onTheNetwork({ peerUrl }: MemberProcess): string {
+  return `--listen-peer-urls=${peerUrl.replace('127.0.0.1', '0.0.0.0')}`;
+}
+
 /** Runs the command that the log of a waiting member prints. */
 async function confirm({ log }: MemberProcess): Promise<void> {
   const command = /run this as its user: ([^"]+)"/.exec(log)?.[1];
@@ -73,7 +78,7 @@ describe('a member that has lost its disk', { skip: liveSkipReason('etcd') }, ()
       const [command, ...args] = ownCommand('etcd-ts');
       const flags = [
         `--data-dir=${first.dataDir}`,
-        `--listen-peer-urls=${first.peerUrl}`,
+        onTheNetwork(first),
         `--listen-client-urls=http://${first.endpoint}`,
         `--advertise-client-urls=http://${first.endpoint}`,
       ];
@@ -82,9 +87,10 @@ describe('a member that has lost its disk', { skip: liveSkipReason('etcd') }, ()
       // With these flags, auto-rejoin has no peer to ask either.
       for (const more of [['--auto-rejoin'], []]) {
         await first.kill();
-        first.spawn(...more);
-        await until('it waits', () =>
-          /waits for an operator.*first list all members/.test(first.log),
+        first.spawn(onTheNetwork(first), ...more);
+        await until(
+          () => `it waits: ${first.log}`,
+          () => /waits for an operator.*first list all members/.test(first.log),
         );
       }
       await Promise.all(members.slice(1).map((member) => member.kill()));
@@ -202,8 +208,11 @@ describe('a member that has lost its disk', { skip: liveSkipReason('etcd') }, ()
     });
     t.after(() => later.dispose());
     await Promise.all([loseDisk(a), loseDisk(b), down.kill()]);
-    for (const member of [a, b]) member.spawn();
-    await until('both wait', () => [a, b].every(({ log }) => log.includes('has no data')));
+    for (const member of [a, b]) member.spawn(onTheNetwork(member));
+    await until(
+      () => `both wait: ${a.log}${b.log}`,
+      () => [a, b].every(({ log }) => log.includes('has no data')),
+    );
     await sleep(1000);
     assert.ok(!existsSync(a.dataDir) && !existsSync(b.dataDir));
   });

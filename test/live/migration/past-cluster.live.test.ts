@@ -180,6 +180,13 @@ describe('clusters with a past', { skip: oldEtcdsSkipReason(), concurrency: 2 },
       await a.ctl('member', 'add', 'own', '--learner', `--peer-urls=${own.peerUrl}`);
       const launch = () => own.launch('etcd-ts', hosts, EXISTING, TRIAL);
       await untilLogged(await launch(), 'ready to serve client requests');
+      // etcd promotes a learner only if it has 90% of the log, and each login adds an entry.
+      const put = { method: 'POST', body: '{"key":"aw=="}' };
+      for (let count = 0; count < 200; count++)
+        assert.match(
+          await (await fetch(`http://${a.running.endpoint}/v3/kv/put`, put)).text(),
+          /revision/,
+        );
       await a.ctl('auth', 'enable');
       await untilLogged(own.running, LENIENT);
       if (when === 'it is down') await own.running.stop();
