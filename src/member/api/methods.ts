@@ -334,6 +334,7 @@ export const METHODS: readonly Method[] = [
     ListClients: { ...FOR_OPERATORS, http: ['activity/clients'], console: 'read', proxy: 'retry' },
     CloseClient: { ...FOR_OPERATORS, http: ['activity/close'], console: 'write' },
     FindAuthors: { ...FOR_OPERATORS, http: ['activity/authors'], console: 'read', proxy: 'retry' },
+    WhoAmI: { access: 'user', rateLimited: false, http: [], proxy: 'retry' },
   }),
   ...rows(HealthService, {
     Check: { access: 'anyone', rateLimited: false, http: [] },

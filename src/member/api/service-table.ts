@@ -33,6 +33,7 @@ import { snapshotService } from './snapshot.ts';
 import { usageMethod } from './usage.ts';
 import { watchService } from './watch.ts';
 import { WatchAccess } from './watch-access.ts';
+import { whoAmIMethod } from './who-am-i.ts';
 
 export interface ServiceOptions extends AdmissionOptions, CallerOptions {
   readonly maxTxnOps: number;
@@ -101,6 +102,7 @@ export function serviceTable(options: ServiceOptions, ports: ServicePorts): Serv
       }),
       ...authService(member, { callers, passwords, random, signedTokens: options.signedTokens }),
       ...featureMethods(ports.featureMethods),
+      whoAmIMethod(callers),
       ...healthService(member),
       ...reflectionService(),
     ]),
@@ -115,7 +117,8 @@ export function serviceTable(options: ServiceOptions, ports: ServicePorts): Serv
 }
 
 function featureMethods(served: ServiceTable | undefined): ServiceEntry[] {
-  return Object.values(ActivityService.methods).map(({ path }) => [
+  const { WhoAmI: _, ...methods } = ActivityService.methods;
+  return Object.values(methods).map(({ path }) => [
     path,
     {
       kind: 'unary',

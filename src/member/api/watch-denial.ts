@@ -21,7 +21,8 @@ export interface Revocation {
 /**
  * The status that ends the whole stream in place of cancel responses, if any. etcd's Go client ignores
  * the reason of a cancel response for an established watcher, and closes its channel without an error.
- * It does report the status of a stream. After Unavailable it logs in, and resumes its watchers.
+ * After Unavailable it logs in and creates its watchers again, and it does report a denied creation.
+ * Any final status would also end a permitted watcher whose create request is still on its way.
  */
 export function failureForRevocation(
   call: Call,
@@ -29,6 +30,5 @@ export function failureForRevocation(
 ): RpcFailure | undefined {
   if (!followsRedirects(call) || call.metadata(READS_CANCEL_REASONS) !== undefined)
     return undefined;
-  if (isAnonymous) return { code: 'Unavailable', message: denial.message };
-  return isTotal ? denial : undefined;
+  return isAnonymous || isTotal ? { code: 'Unavailable', message: denial.message } : undefined;
 }

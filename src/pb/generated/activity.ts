@@ -940,6 +940,101 @@ export function writeFindAuthorsResponse(m: FindAuthorsResponse, w: Writer): voi
   }
 }
 
+/** etcdts.WhoAmIRequest. */
+export interface WhoAmIRequest {
+}
+
+export const WhoAmIRequest: MessageCodec<WhoAmIRequest> = {
+  typeName: 'etcdts.WhoAmIRequest',
+  fields: [
+  ],
+  create: () => ({}),
+  decode: (bytes) => WhoAmIRequest.decodeFrom(new Reader(bytes)),
+  decodeFrom(reader) {
+    const message = newWhoAmIRequest();
+    mergeWhoAmIRequest(message, reader);
+    return message;
+  },
+  encode(message) {
+    sharedWriter.reset();
+    writeWhoAmIRequest(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  write: writeWhoAmIRequest,
+};
+
+export function newWhoAmIRequest(): WhoAmIRequest {
+  return { };
+}
+
+const WhoAmIRequest_NUMBERS: readonly number[] = [];
+
+export function mergeWhoAmIRequest(_m: WhoAmIRequest, r: Reader): void {
+  while (!r.done) {
+    const tag = r.tag();
+    switch (tag) {
+      default:
+        r.skipUnknown(tag, WhoAmIRequest_NUMBERS);
+    }
+  }
+}
+
+export function writeWhoAmIRequest(_m: WhoAmIRequest, _w: Writer): void {
+}
+
+/** etcdts.WhoAmIResponse. */
+export interface WhoAmIResponse {
+  /** The user of the call's token or certificate. Empty while auth is disabled. */
+  user: string;
+}
+
+export const WhoAmIResponse: MessageCodec<WhoAmIResponse> = {
+  typeName: 'etcdts.WhoAmIResponse',
+  fields: [
+    { protoName: 'user', name: 'user', number: 1, kind: 'string', presence: 'implicit' },
+  ],
+  create: (given = {}) => ({ user: given.user ?? '' }),
+  decode: (bytes) => WhoAmIResponse.decodeFrom(new Reader(bytes)),
+  decodeFrom(reader) {
+    const message = newWhoAmIResponse();
+    mergeWhoAmIResponse(message, reader);
+    return message;
+  },
+  encode(message) {
+    sharedWriter.reset();
+    writeWhoAmIResponse(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  write: writeWhoAmIResponse,
+};
+
+export function newWhoAmIResponse(): WhoAmIResponse {
+  return { user: '' };
+}
+
+const WhoAmIResponse_NUMBERS: readonly number[] = [1];
+
+export function mergeWhoAmIResponse(m: WhoAmIResponse, r: Reader): void {
+  while (!r.done) {
+    const tag = r.tag();
+    switch (tag) {
+      case 10: {
+        m.user = r.string();
+        break;
+      }
+      default:
+        r.skipUnknown(tag, WhoAmIResponse_NUMBERS);
+    }
+  }
+}
+
+export function writeWhoAmIResponse(m: WhoAmIResponse, w: Writer): void {
+  if (m.user !== '') {
+    w.string(m.user);
+    w.tag(10);
+  }
+}
+
 /** Service etcdts.Activity. */
 export const ActivityService: {
   readonly typeName: string;
@@ -947,6 +1042,7 @@ export const ActivityService: {
     readonly ListClients: MethodDescriptor<ListClientsRequest, ListClientsResponse>;
     readonly CloseClient: MethodDescriptor<CloseClientRequest, CloseClientResponse>;
     readonly FindAuthors: MethodDescriptor<FindAuthorsRequest, FindAuthorsResponse>;
+    readonly WhoAmI: MethodDescriptor<WhoAmIRequest, WhoAmIResponse>;
   };
 } = {
   typeName: 'etcdts.Activity',
@@ -954,5 +1050,6 @@ export const ActivityService: {
     ListClients: { name: 'ListClients', path: '/etcdts.Activity/ListClients', request: ListClientsRequest, response: ListClientsResponse, requestStream: false, responseStream: false },
     CloseClient: { name: 'CloseClient', path: '/etcdts.Activity/CloseClient', request: CloseClientRequest, response: CloseClientResponse, requestStream: false, responseStream: false },
     FindAuthors: { name: 'FindAuthors', path: '/etcdts.Activity/FindAuthors', request: FindAuthorsRequest, response: FindAuthorsResponse, requestStream: false, responseStream: false },
+    WhoAmI: { name: 'WhoAmI', path: '/etcdts.Activity/WhoAmI', request: WhoAmIRequest, response: WhoAmIResponse, requestStream: false, responseStream: false },
   },
 };

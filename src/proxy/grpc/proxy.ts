@@ -101,6 +101,7 @@ export class Proxy {
       watchService({
         upstream: direct,
         watches,
+        logins,
         calls: this.#calls,
         backlogs,
         scheduler,

@@ -7,7 +7,7 @@ import { type BidiCall, RpcError, type RpcFailure } from '../../grpc/index.ts';
 import { decoded, type ServiceEntry } from '../../member/api/decoded-request.ts';
 import type { OpenCalls } from '../../member/api/open-calls.ts';
 import { failureOf } from '../../member/api/rpc-errors.ts';
-import { failureForRevocation } from '../../member/api/watch-denial.ts';
+import { denialReason, failureForRevocation } from '../../member/api/watch-denial.ts';
 import { type BacklogMemory, ResponseBacklog } from '../../mvcc/index.ts';
 import {
   KVService,
@@ -20,6 +20,7 @@ import {
   WatchService,
 } from '../../pb/index.ts';
 import { rejectionOf } from '../../server/client/retry-rules.ts';
+import type { Logins } from './logins.ts';
 import { type NotifiedWatcher, ProgressNotifier } from './progress-notifier.ts';
 import type { SharedWatches } from './shared-watches.ts';
 import {
@@ -36,6 +37,7 @@ import { NO_WATCHER, type WatchUpdate } from './watch-update.ts';
 export interface WatchPorts {
   readonly upstream: Upstream;
   readonly watches: SharedWatches;
+  readonly logins: Pick<Logins, 'lookUp'>;
   readonly calls: OpenCalls;
   readonly backlogs: BacklogMemory;
   readonly scheduler: Pick<Scheduler, 'after'>;
@@ -64,6 +66,8 @@ const REJECTION_CODES: ReadonlySet<RpcFailure['code']> = new Set([
 
 /** How long a new watch waits for the read that tells a lagging member from a restored cluster. */
 const RESTORE_CHECK_MS = 1000;
+/** How long a denied watcher waits for the read that shows the cause. */
+const DENIAL_CHECK_MS = 5000;
 const RESTORED: RpcFailure = {
   code: 'Unavailable',
   message: "the cluster's revision has decreased",
@@ -157,6 +161,26 @@ class WatchCall {
     this.fail(failure);
   }
 
+  /**
+   * A member has denied the upstream watcher. If the user lacks the permission, only this watcher ends.
+   * Otherwise the token has expired, and the client must open another stream to log in. A read tells
+   * the two apart, since etcd 3.4 gives both the same cancel reason.
+   */
+  async deny(watcher: ClientWatcher, message: string): Promise<void> {
+    const expired: RpcFailure = { code: 'Unavailable', message };
+    const { metadata } = this;
+    if (!hasToken(metadata)) return this.fail(expired);
+    const options = { metadata, timeoutMs: DENIAL_CHECK_MS, isRepeatable: true };
+    const probe = this.#probeOf(watcher.request);
+    const failure = await ask(this.#ports.upstream, KVService.methods.Range, probe, options).then(
+      () => undefined,
+      asRpcFailure,
+    );
+    if (this.#watchers.get(watcher.id) !== watcher) return;
+    if (failure?.code !== 'PermissionDenied') this.fail(expired);
+    else this.revoke(watcher, { cancelReason: denialReason(failure) });
+  }
+
   /** Before the stream ends: a client resumes after a watcher's last event, which may be compacted. */
   #notifyQuietWatchers(): void {
     // Sends the events that were held back.
@@ -193,16 +217,15 @@ class WatchCall {
 
   /** Asks the cluster whether the user may read these keys, and what the current revision is. */
   #checkAccess(watch: WatchCreateRequest): void {
-    const { key, rangeEnd } = watch;
-    // Without a token only the revision is needed, and counting a single key is cheaper.
-    const end = hasToken(this.metadata) ? { rangeEnd } : {};
-    const range = { key, ...end, serializable: true, countOnly: true, limit: 1 };
+    const { key } = watch;
+    const { logins, upstream } = this.#ports;
     this.#isCheckingAccess = true;
     this.#call.pause();
     const sent = this.progress.revision;
-    this.#askPreferringLeader(range)
+    const check = this.#askPreferringLeader(this.#probeOf(watch));
+    Promise.all([check, logins.lookUp(this.metadata, upstream)])
       .then(
-        async ({ header }) => {
+        async ([{ header }]) => {
           // After a restore, a watch that started at the stream's revision would miss events.
           if ((header?.revision ?? sent) < sent && (await this.#isClusterBelow(sent, key)))
             this.fail(RESTORED);
@@ -215,6 +238,12 @@ class WatchCall {
         this.#cancelCheck = undefined;
         this.#resumeReading();
       });
+  }
+
+  #probeOf({ key, rangeEnd }: WatchCreateRequest): Partial<RangeRequest> {
+    // Without a token only the revision is needed, and counting a single key is cheaper.
+    const end = hasToken(this.metadata) ? { rangeEnd } : {};
+    return { key, ...end, serializable: true, countOnly: true, limit: 1 };
   }
 
   /** Whether the cluster has lost `revision`, as after a restore. False if that is unknown. */
@@ -331,6 +360,7 @@ class ClientWatcher implements Follower, NotifiedWatcher {
   /** `next`, as it was after the creation or the last events. */
   afterEvents: Revision;
   readonly id: bigint;
+  readonly request: WatchCreateRequest;
   readonly startRevision: Revision;
   readonly wantsProgress: boolean;
   readonly client: WatchCall;
@@ -347,6 +377,7 @@ class ClientWatcher implements Follower, NotifiedWatcher {
     const { startRevision, progressNotify } = options.watch;
     this.client = client;
     this.id = options.id;
+    this.request = options.watch;
     this.startRevision = startRevision;
     this.next = startRevision === 0 ? options.revision + 1 : startRevision;
     this.afterEvents = this.next;
@@ -380,7 +411,7 @@ class ClientWatcher implements Follower, NotifiedWatcher {
   }
 
   onDenied(message: string): void {
-    this.client.fail({ code: 'Unavailable', message });
+    void this.client.deny(this, message);
   }
 
   leaderLost(failure: RpcFailure): void {

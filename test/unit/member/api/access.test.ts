@@ -61,6 +61,7 @@ const EXCEPTIONS: Readonly<Record<string, Expected>> = {
   'etcdserverpb.Lease/LeaseTimeToLive': FOR_USERS,
   'etcdserverpb.Maintenance/Alarm': FOR_USERS,
   'etcdserverpb.Maintenance/Status': FOR_USERS,
+  'etcdts.Activity/WhoAmI': FOR_USERS,
   // As in etcd, an Observe stream without read permission closes with status OK.
   'v3electionpb.Election/Observe': { nobody: 'the end', user: 'the end' },
   'grpc.reflection.v1.ServerReflection/ServerReflectionInfo': REFLECTION,

@@ -203,7 +203,7 @@ describe('API-I23: a watcher whose user loses the permission', () => {
     assert.equal(stream.failure?.code, 'Unavailable');
   });
 
-  it("etcd's Go client -> its stream fails with the error, unless that would end a permitted watcher", async () => {
+  it("etcd's Go client -> its stream fails so that it retries, unless it has a permitted watcher", async () => {
     const users = await usersMember();
     await users.as('root').told(grant(users, permission(pb.PermissionType.READ, 'x')));
     const [all, some] = [
@@ -212,7 +212,8 @@ describe('API-I23: a watcher whose user loses the permission', () => {
     ];
     await users.told(revokeRange(users));
     await write(users, 'x', 'after');
-    assert.deepEqual([seen(all), all.failure?.message], [[], 'etcdserver: permission denied']);
+    // A final status would also end a watch of x that is on its way.
+    assert.deepEqual([seen(all), all.failure?.code], [[], 'Unavailable']);
     assert.deepEqual(seen(some), [`0: ${DENIED}`, 'after']);
   });
 });

@@ -1,12 +1,18 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { utf8Bytes } from '../../../../src/base/utf8.ts';
+import { RpcError } from '../../../../src/grpc/index.ts';
 import {
+  ActivityService,
   AuthDisableRequest,
   AuthEnableRequest,
+  AuthRoleGrantPermissionRequest,
+  AuthRoleRevokePermissionRequest,
   AuthService,
   AuthUserDeleteRequest,
   KVService,
+  PermissionType,
+  WatchCreateRequest,
 } from '../../../../src/pb/index.ts';
 import { usersMember } from '../../../support/core/auth/sim-users.ts';
 import { ProxyBench } from '../../../support/proxy/proxy-bench.ts';
@@ -30,7 +36,7 @@ async function started() {
 describe('PROXY-I5 a user is deleted at the member', () => {
   it("its watches are cancelled, also those that shared a watcher; another user's continues", async () => {
     const { users, bench, login, deleteUser } = await started();
-    // The proxy has not issued the last token, and so does not know its user.
+    // The proxy has not issued the last token, and so asks the member for its user.
     const tokens = [
       await login('root'),
       await login('u'),
@@ -41,7 +47,7 @@ describe('PROXY-I5 a user is deleted at the member', () => {
     assert.ok(root !== undefined);
     for (const client of [root, ...others]) await client.watch('u');
     await bench.wait(1000);
-    assert.equal(bench.upstreamWatchers, 3);
+    assert.equal(bench.upstreamWatchers, 2);
     await deleteUser();
     await users.told(put(users.sim, 'u', 'secret'));
     await root.until(({ events }) => events.length > 0);
@@ -100,4 +106,67 @@ it('auth is enabled -> the Go client is told a recent revision for its quiet wat
     [quiet, other].map(({ watchId }) => [watchId, revision]),
   );
   assert.equal(client.call.failure?.code, 'Unavailable');
+});
+
+describe('PROXY-I5 tokens that were issued elsewhere', () => {
+  const { path: WHO_AM_I } = ActivityService.methods.WhoAmI;
+
+  it('the watches of each user are merged, with one lookup for each token', async () => {
+    const { users, bench } = await started();
+    for (const name of ['u', 'root', 'u', 'root', 'u']) {
+      await users.login(name);
+      const client = bench.watcher({ token: users.token(name) });
+      for (const key of ['u', 'u2']) await client.watch(key);
+    }
+    await bench.wait(1000);
+    assert.equal(bench.upstreamWatchers, 4);
+    assert.equal(bench.upstream.calls.filter((path) => path === WHO_AM_I).length, 5);
+  });
+
+  for (const cause of ['the members run etcd', 'auth is disabled']) {
+    it(`${cause} -> the watches of different tokens are served, and not merged`, async (t) => {
+      const { users, bench } = await started();
+      const call = bench.upstream.call.bind(bench.upstream);
+      if (cause === 'auth is disabled')
+        await users.as('root').send('Auth/AuthDisable', AuthDisableRequest);
+      else
+        t.mock.method(bench.upstream, 'call', (...given: Parameters<typeof call>) =>
+          given[0] === WHO_AM_I
+            ? Promise.reject(new RpcError('Unimplemented', ''))
+            : call(...given),
+        );
+      for (const name of ['u', 'root', 'u'])
+        await bench.watcher({ token: users.token(name) }).watch('u');
+      await bench.wait(1000);
+      assert.equal(bench.upstreamWatchers, 2);
+    });
+  }
+});
+
+it("a permission is revoked between a watch's check and its creation -> the stream's other watcher continues", async (t) => {
+  const { users, bench, login } = await started();
+  const range = { key: utf8Bytes('x'), rangeEnd: new Uint8Array() };
+  const perm = { ...range, permType: PermissionType.READ };
+  await users
+    .as('root')
+    .send('Auth/RoleGrantPermission', AuthRoleGrantPermissionRequest, { name: 'r', perm });
+  const client = bench.watcher(await login('u'));
+  await client.watch('u');
+  const call = bench.upstream.call.bind(bench.upstream);
+  const revoked = Promise.withResolvers<void>();
+  t.mock.method(bench.upstream, 'call', (...given: Parameters<typeof call>) =>
+    call(...given).finally(() => revoked.promise),
+  );
+  client.request({ createRequest: WatchCreateRequest.create(range) });
+  await bench.wait(100);
+  await users.send('Auth/RoleRevokePermission', AuthRoleRevokePermissionRequest, {
+    role: 'r',
+    ...range,
+  });
+  revoked.resolve();
+  const { watchId, cancelReason } = await client.until(({ canceled }) => canceled);
+  assert.equal(watchId, 1n);
+  assert.match(cancelReason, /permission denied/);
+  await users.told(put(users.sim, 'u', 'after'));
+  await client.until(({ events }) => events.length > 0);
 });
