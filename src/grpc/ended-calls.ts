@@ -46,6 +46,9 @@ export interface EndedCall {
 /** Receives each call once, after its response is queued. The response is valid until it returns. `endMs` is monotonic time. */
 export type CallRecorder = (calls: readonly EndedCall[], endMs: number) => void;
 
+/** Receives a response that a unary call's handler gave after the call was cancelled. */
+export type LateReplyRecorder = (call: EndedCall, response: readonly Uint8Array[]) => void;
+
 export interface EndedCallsPorts {
   readonly clock: Pick<Clock, 'monotonicMs'>;
   readonly scheduler: Pick<Scheduler, 'defer'>;
@@ -54,9 +57,11 @@ export interface EndedCallsPorts {
    * them. Without it, they are reused on this thread.
    */
   readonly returnPages?: ((pages: ArrayBuffer[]) => void) | undefined;
+  readonly recordLate?: LateReplyRecorder | undefined;
 }
 
 export class EndedCalls {
+  readonly recordLate: LateReplyRecorder | undefined;
   readonly #clock: Pick<Clock, 'monotonicMs'>;
   readonly #scheduler: Pick<Scheduler, 'defer'>;
   readonly #record: CallRecorder | undefined;
@@ -68,6 +73,7 @@ export class EndedCalls {
   #isTurnEnding = false;
 
   constructor(ports: EndedCallsPorts, record: CallRecorder | undefined) {
+    this.recordLate = ports.recordLate;
     this.#returnPages = ports.returnPages;
     this.#clock = ports.clock;
     this.#scheduler = ports.scheduler;

@@ -45,6 +45,7 @@ export interface GrpcServerPorts {
   /** Receives the completed calls that reached a handler, in one batch per turn. */
   readonly record?: CallRecorder | undefined;
   readonly returnPages?: EndedCallsPorts['returnPages'];
+  readonly recordLate?: EndedCallsPorts['recordLate'];
   /** Receives exceptions that escape a handler. The call fails with Internal. */
   readonly onHandlerError: (error: unknown, path: string) => void;
 }

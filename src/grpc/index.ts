@@ -9,7 +9,7 @@ export {
 } from './call.ts';
 export { CallCounters, type CallCounts, type MethodCounters } from './call-counters.ts';
 export { Deadlines, type Expiring } from './deadlines.ts';
-export type { CallRecorder, EndedCall } from './ended-calls.ts';
+export type { CallRecorder, EndedCall, LateReplyRecorder } from './ended-calls.ts';
 export { quotedText } from './go-text.ts';
 export { GrpcServer, type GrpcServerPorts, messageBytesMax } from './grpc-server.ts';
 export { type GzipCodec, GzipError } from './gzip-codec.ts';

@@ -266,7 +266,7 @@ export abstract class ServedCall implements Call, Expiring, EndedCall {
 
   /** Completes the call with status OK, after sending the message `last`, if there is one. */
   protected finish(last?: MaybeChunked): void {
-    if (last !== undefined) this.#response = last;
+    if (last !== undefined && this.open) this.#response = last;
     if (!this.#tryComplete(undefined)) return;
     const { stream, format } = this.#request;
     if (last instanceof Uint8Array && !this.#areHeadersSent && !format.isGzip) {

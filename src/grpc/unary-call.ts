@@ -13,7 +13,11 @@ type Handler = Extract<ServiceMethod, { kind: 'unary' }>['handler'];
 
 class ServedUnaryCall extends ServedCall implements UnaryCall {
   reply(response: MaybeChunked): void {
-    this.finish(response);
+    if (!this.cancelled) return this.finish(response);
+    this.scope.server.ended.recordLate?.(
+      this,
+      response instanceof Uint8Array ? [response] : response,
+    );
   }
 }
 

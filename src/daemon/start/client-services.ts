@@ -52,6 +52,8 @@ export class ClientServices implements Reloadable {
   readonly #parts: ClientServicesParts;
   readonly #bcrypt: PasswordThreads;
   #audit: AuditFile | undefined;
+  /** Resolves when the files that reloads have replaced are written. */
+  #replacedAudits: Promise<unknown> = Promise.resolve();
   #isClosed = false;
 
   /** Throws if the audit log cannot be opened. It is opened first, so no other resource leaks. */
@@ -62,11 +64,13 @@ export class ClientServices implements Reloadable {
     const logger = parts.logger.named('rpc');
     const writeAudit = (lines: string): void => this.#audit?.write(lines);
     this.#audit = openAuditFile(config, logger);
+    this.#audit?.markStart();
     this.settings = settings;
     this.#config = config;
     this.#parts = { member, logger: parts.logger };
     this.counters = new CallCounters({ hasExtensiveMetrics: config.hasExtensiveMetrics });
     this.requestLog = openRequestLog(config, { logger, meters, writeAudit });
+    member.events.appliedLate.observe(this.requestLog.appliedLate);
     this.#bcrypt = new PasswordThreads({ cost: config.bcryptCost, logger: parts.logger });
     // A restart invalidates simple tokens, so all clients will log in again at once. Start a bcrypt
     // thread before they do.
@@ -132,7 +136,11 @@ export class ClientServices implements Reloadable {
     if (this.#isClosed) return opened?.close();
     const previous = this.#audit;
     this.#audit = opened;
-    void previous?.close();
+    if (opened?.path !== previous?.path) {
+      previous?.markStop();
+      opened?.markStart();
+    }
+    this.#replacedAudits = Promise.all([this.#replacedAudits, previous?.close()]);
     this.#apply(settings);
   }
 
@@ -179,7 +187,17 @@ export class ClientServices implements Reloadable {
   async close(): Promise<void> {
     this.#isClosed = true;
     this.connections.stop();
-    await Promise.all([this.requestLog.close(), this.#audit?.close(), this.#bcrypt.close()]);
+    // The calls that closing their connections has cancelled are logged at the end of the turn.
+    await new Promise<void>((resolve) => realScheduler.defer(resolve));
+    await Promise.all([this.requestLog.close(), this.#closeAudit(), this.#bcrypt.close()]);
+  }
+
+  async #closeAudit(): Promise<void> {
+    await this.#replacedAudits;
+    const audit = this.#audit;
+    this.#audit = undefined;
+    audit?.markStop();
+    await audit?.close();
   }
 
   readonly onHandlerError = (error: unknown, path: string): void =>

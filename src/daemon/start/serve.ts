@@ -96,7 +96,9 @@ function pushShutdown(
     () => listeners.close(SHUTDOWN_GRACE_MS),
     // 4. Close the features and the services. No call is in flight now, so the backup includes the
     // last write, and the request and audit logs include the last call.
-    () => Promise.all([...all.map((one) => one.close?.(attempt.isCrash)), services.close()]),
+    // The services come last, since closing the console completes its calls.
+    () => Promise.all(all.map((one) => one.close?.(attempt.isCrash))),
+    () => services.close(),
   ];
   // The stack runs its steps in reverse order, so the first step is pushed last.
   for (const step of inOrder.reverse()) attempt.stack.push(step);

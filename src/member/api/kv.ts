@@ -305,7 +305,7 @@ function replyToRead(call: UnaryCall, response: SpoolableMessage): void {
   reply(call, response);
 }
 
-function hasWritten({ responses }: TxnResponse): boolean {
+export function hasWritten({ responses }: TxnResponse): boolean {
   return responses.some(({ responsePut, responseDeleteRange, responseTxn }) =>
     responseTxn === undefined
       ? responsePut !== undefined || (responseDeleteRange?.deleted ?? 0) > 0

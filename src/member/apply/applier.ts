@@ -48,7 +48,7 @@ export interface ApplyEvents {
    * Called instead of `settled` when the request was applied but exceeds this member's backend
    * quota. The member raises the NOSPACE alarm, then returns a NoSpace error to a waiting caller.
    */
-  quotaExceeded(request: LoggedRequest): void;
+  quotaExceeded(request: LoggedRequest, outcome: Outcome): void;
   /** A new leader's empty entry has been applied, and thus every entry of earlier terms. */
   termStarted(term: Term): void;
   /** The membership change `id` was applied, or rejected with `error`. */
@@ -150,7 +150,7 @@ export class Applier {
     events.applied(request, outcome, nowMs);
     if (request.kind === 'clusterVersionSet') events.versionSet(version);
     if (outcome.error !== undefined) events.settled(request, outcome);
-    else if (!fitsQuota) events.quotaExceeded(request);
+    else if (!fitsQuota) events.quotaExceeded(request, outcome);
     else if (mustBeDurable(request) || buffer.hasWrittenBatchSince(operationsBefore))
       events.settledDurably(request, outcome, entry.index);
     else events.settled(request, outcome);

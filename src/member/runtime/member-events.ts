@@ -13,6 +13,7 @@ import type { Term } from '../../base/ids.ts';
 import type { Entry } from '../../pb/index.ts';
 import type { SoftState } from '../../raft/index.ts';
 import type { LoggedRequest } from '../apply/requests.ts';
+import type { LateWrite } from './writes/late-writes.ts';
 
 export class Signal<Value = void> {
   readonly #listeners: ((value: Value) => void)[] = [];
@@ -46,6 +47,8 @@ export class MemberEvents {
   readonly roleChanged: Signal<SoftState> = new Signal(this.#contain);
   /** A request is applied, and its response is not sent yet. */
   readonly requestApplied: Signal<LoggedRequest> = new Signal(this.#contain);
+  /** A client's write has taken effect, but its call has failed or will fail. */
+  readonly appliedLate: Signal<LateWrite> = new Signal(this.#contain);
   /** An entry of any kind is applied. */
   readonly entryApplied: Signal<Entry> = new Signal(this.#contain);
   /** The first entry of this term is applied, and thus every entry of earlier terms. */

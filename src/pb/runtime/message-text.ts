@@ -10,7 +10,7 @@ export const MESSAGE_TEXT_CHARACTERS_MAX = 4096;
 
 const SECRETS: ReadonlySet<string> = new Set([
   'password',
-  'hashed_password',
+  'hashedPassword',
   'token',
   'simple_token',
 ]);

@@ -6,11 +6,21 @@ import { concatBytes, EMPTY_BYTES } from '../../base/bytes.ts';
 import { goDurationText } from '../../base/go-duration.ts';
 import type { LeaseId } from '../../base/ids.ts';
 import type { Clock } from '../../base/ports/clock.ts';
-import { type Call, type CallRecorder, type EndedCall, RpcError } from '../../grpc/index.ts';
-import { decoded } from '../../member/api/decoded-request.ts';
-import type { StreamAudit } from '../../member/api/open-calls.ts';
-import type { AuditScope } from '../../member/config/log-options.ts';
 import {
+  type Call,
+  type CallRecorder,
+  type EndedCall,
+  type LateReplyRecorder,
+  RpcError,
+} from '../../grpc/index.ts';
+import { decoded } from '../../member/api/decoded-request.ts';
+import { hasWritten } from '../../member/api/kv.ts';
+import type { StreamAudit } from '../../member/api/open-calls.ts';
+import type { ResponseOf } from '../../member/apply/requests.ts';
+import type { AuditScope } from '../../member/config/log-options.ts';
+import type { LateWrite } from '../../member/runtime/writes/late-writes.ts';
+import {
+  InternalRaftRequest,
   KVService,
   LeaseService,
   type MessageCodec,
@@ -22,7 +32,7 @@ import {
   WatchCreateRequest,
   WatchService,
 } from '../../pb/index.ts';
-import { isChangeOrDenial } from './audit-scope.ts';
+import { isChangeOrDenial, isRead, isReadMethod } from './audit-scope.ts';
 
 export interface AuditPorts {
   readonly clock: Pick<Clock, 'wallMs'>;
@@ -32,6 +42,8 @@ export interface AuditPorts {
 
 export interface AuditLog extends StreamAudit {
   readonly record: CallRecorder;
+  readonly repliedLate: LateReplyRecorder;
+  appliedLate(write: LateWrite): void;
 }
 
 export function auditLog({ clock, write }: AuditPorts, scope: AuditScope = 'all'): AuditLog {
@@ -43,6 +55,18 @@ export function auditLog({ clock, write }: AuditPorts, scope: AuditScope = 'all'
       if (logged.length === 0) return;
       const ts = time();
       write(logged.map((call) => line({ ts, ...completionFields(call, endMs) })).join(''));
+    },
+    repliedLate: (call, response) => {
+      if (isRead(call)) return;
+      const { path, request, changedKeys = false } = call;
+      const outcome = outcomeFields({ path, request, changedKeys, response });
+      write(
+        line({ ts: time(), call: path, event: 'late', ...caller(call), ...outcome, code: 'OK' }),
+      );
+    },
+    appliedLate: (late) => {
+      const fields = lateFields(late);
+      if (fields !== undefined) write(line({ ts: time(), ...fields }));
     },
     opened: (call, path) => {
       if (isAll) write(line({ ts: time(), call: path, event: 'open', ...caller(call) }));
@@ -64,7 +88,7 @@ export function auditLog({ clock, write }: AuditPorts, scope: AuditScope = 'all'
 }
 
 /** One line; fields that are undefined are left out. */
-function line(fields: Readonly<Record<string, string | number | true | undefined>>): string {
+function line(fields: Readonly<Record<string, string | number | boolean | undefined>>): string {
   return `${JSON.stringify(fields)}\n`;
 }
 
@@ -78,18 +102,54 @@ function caller(call: Pick<Call, 'user' | 'clientCommonName' | 'peer' | 'via'>) 
 }
 
 function completionFields(call: EndedCall, endMs: number) {
-  const { path, kind, request, failure } = call;
+  const { path, kind, failure } = call;
   return {
     call: path,
     event: kind === 'unary' ? undefined : 'end',
     ...caller(call),
-    request: request === undefined ? undefined : requestText(path, request),
-    revision: revisionOf(call),
-    changed: hasChangedKeys(call) || undefined,
-    lease: leaseOf(call),
+    ...outcomeFields(call),
     code: failure?.code ?? 'OK',
     error: failure?.message,
     took: goDurationText(endMs - call.startMs),
+  };
+}
+
+type Exchange = Pick<EndedCall, 'path' | 'request' | 'response' | 'changedKeys'>;
+
+function outcomeFields(exchange: Exchange) {
+  const { path, request } = exchange;
+  const changed = hasChangedKeys(exchange) || undefined;
+  return {
+    request: request === undefined ? undefined : requestText(path, request),
+    revision: revisionOf(exchange),
+    changed,
+    succeeded: changed && path === KVService.methods.Txn.path ? hasSucceeded(exchange) : undefined,
+    lease: leaseOf(exchange),
+  };
+}
+
+/** Undefined for a request that changes nothing, or that the member has built from its client's. */
+function lateFields({ author, request: { kind, request }, response }: LateWrite) {
+  const codec = InternalRaftRequest.fields.find(({ name }) => name === kind)?.message?.();
+  const [path] = METHODS.entries().find(([, method]) => method.request === codec) ?? [];
+  if (codec === undefined || path === undefined || isReadMethod(path)) return undefined;
+  // The casts are safe: the response belongs to a request of `kind`.
+  const txn = kind === 'txn' ? (response as ResponseOf['txn']) : undefined;
+  const changed =
+    kind === 'put' ||
+    (txn !== undefined && hasWritten(txn)) ||
+    (kind === 'deleteRange' && (response as ResponseOf['deleteRange']).deleted > 0) ||
+    (kind === 'leaseRevoke' && (response as ResponseOf['leaseRevoke']).hasDeletedKeys === true);
+  return {
+    call: path,
+    event: 'late',
+    ...caller(author),
+    request: messageText(codec, request),
+    revision: response?.header?.revision || undefined,
+    changed: changed || undefined,
+    succeeded: changed ? txn?.succeeded : undefined,
+    lease: kind === 'leaseGrant' || kind === 'leaseRevoke' ? leaseText(request.ID) : undefined,
+    code: 'OK',
   };
 }
 
@@ -115,7 +175,7 @@ export function leaseText(id: LeaseId): string {
   return BigInt.asUintN(64, id).toString(16).padStart(16, '0');
 }
 
-function leaseOf({ path, request = EMPTY_BYTES, response }: EndedCall): string | undefined {
+function leaseOf({ path, request = EMPTY_BYTES, response }: Exchange): string | undefined {
   const { LeaseGrant, LeaseRevoke } = LeaseService.methods;
   if (path === LeaseGrant.path && response !== undefined)
     return leaseText(LeaseGrant.response.decode(concatBytes(response)).ID);
@@ -125,7 +185,7 @@ function leaseOf({ path, request = EMPTY_BYTES, response }: EndedCall): string |
 }
 
 /** Whether the call itself created the revision in its response, by a put or a delete. */
-function hasChangedKeys({ path, response, changedKeys }: EndedCall): boolean {
+function hasChangedKeys({ path, response, changedKeys }: Exchange): boolean {
   return response !== undefined && (changedKeys === true || path === KVService.methods.Put.path);
 }
 
@@ -138,7 +198,7 @@ export function requestText(path: string, request: Uint8Array): string | undefin
 }
 
 /** The revision in the response header. The rest, which may be large, is not decoded. */
-function revisionOf({ path, response }: EndedCall): number | undefined {
+function revisionOf({ path, response }: Exchange): number | undefined {
   const [head] = response ?? [];
   if (head === undefined || METHODS.get(path)?.hasHeader !== true) return undefined;
   const reader = new Reader(head);
@@ -146,5 +206,16 @@ function revisionOf({ path, response }: EndedCall): number | undefined {
   return ResponseHeader.decode(reader.bytes()).revision;
 }
 
+/** The field `succeeded` of a TxnResponse, which follows the header if it is true. */
+function hasSucceeded({ response = [] }: Exchange): boolean {
+  const start = response.slice(0, 2).map((chunk) => chunk.subarray(0, HEADER_BYTES_MAX));
+  const reader = new Reader(concatBytes(start));
+  if (reader.done || reader.tag() !== HEADER_TAG) return false;
+  reader.bytes();
+  return !reader.done && reader.tag() === SUCCEEDED_TAG;
+}
+
+const HEADER_BYTES_MAX = 64;
+const SUCCEEDED_TAG = 16;
 /** The tag of field 1 with wire type 2, which is how the header of a response begins. */
 const HEADER_TAG = 10;

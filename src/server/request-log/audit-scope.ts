@@ -23,7 +23,7 @@ export function isChangeOrDenial(call: EndedCall): boolean {
   return (code === 'InvalidArgument' && LOGIN_MISSING.test(message)) || !isRead(call);
 }
 
-function isRead({ path, reads, changedKeys, request = EMPTY_BYTES }: EndedCall): boolean {
+export function isRead({ path, reads, changedKeys, request = EMPTY_BYTES }: EndedCall): boolean {
   if (reads !== undefined) return true;
   if (path === KVService.methods.Txn.path && changedKeys !== true) {
     const txn = decoded(KVService.methods.Txn.request, request, 'unary');
@@ -33,6 +33,10 @@ function isRead({ path, reads, changedKeys, request = EMPTY_BYTES }: EndedCall):
     const alarm = decoded(MaintenanceService.methods.Alarm.request, request, 'unary');
     return !(alarm instanceof RpcError) && alarm.action === AlarmAction.GET;
   }
+  return isReadMethod(path);
+}
+
+export function isReadMethod(path: string): boolean {
   // Only the paths of served methods arrive here, so the map is small.
   if (!isReadPath.has(path)) isReadPath.set(path, READS.test(path));
   return isReadPath.get(path) === true;

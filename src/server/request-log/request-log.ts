@@ -3,11 +3,12 @@
  * log and tracing. Each thread that serves clients has its own set.
  */
 import type { Logger } from '../../base/ports/logger.ts';
-import type { CallRecorder } from '../../grpc/index.ts';
+import type { CallRecorder, LateReplyRecorder } from '../../grpc/index.ts';
 import type { StreamAudit } from '../../member/api/open-calls.ts';
 import type { Config } from '../../member/config/config.ts';
 import type { TracingConfig } from '../../member/config/tracing-config.ts';
 import type { MemberMeters } from '../../member/meters/member-meters.ts';
+import type { LateWrite } from '../../member/runtime/writes/late-writes.ts';
 import { logTimers } from '../platform/logging/last-lines.ts';
 import { realClock, realRandom, realScheduler } from '../platform/real-ports.ts';
 import { auditLog } from './audit-log.ts';
@@ -18,6 +19,9 @@ import { Tracing } from './tracing.ts';
 
 export interface RequestLog {
   readonly record: CallRecorder;
+  /** These two give the audit log the writes that have taken effect although their calls failed. */
+  readonly repliedLate: LateReplyRecorder;
+  readonly appliedLate: (write: LateWrite) => void;
   /** Is notified when a stream opens, and when a watch is requested on it, for the audit log. */
   readonly streams: StreamAudit;
   /** Applies a reloaded configuration: the log level, and whether the audit log is on. */
@@ -62,6 +66,8 @@ export function openRequestLog(config: Config, ports: CallRecordPorts): RequestL
       audit?.record(calls, endMs);
       tracing?.record(calls, endMs);
     },
+    repliedLate: (call, response) => audit?.repliedLate(call, response),
+    appliedLate: (write) => audit?.appliedLate(write),
     streams: {
       opened: (call, path) => audit?.opened(call, path),
       watched: (call, request, denial) => audit?.watched(call, request, denial),

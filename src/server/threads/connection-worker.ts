@@ -77,6 +77,8 @@ const grpc = new GrpcServer(threadTable(reads, config, fastPathPorts), config, {
   counters,
   gzip: nodeGzip,
   record: records.record,
+  // The main thread reports a write as late only if it knew by then that the call was over.
+  recordLate: records.repliedLate,
   returnPages: (pages) =>
     parent.postMessage({ kind: 'pages', pages } satisfies FromThread, transferAll(pages)),
   onHandlerError: (error, path) => logger.contained('request', error, { path }),

@@ -20,7 +20,7 @@ const OVERLAP = 2000;
 /** A client's text cannot contain these, since its quotes are escaped. */
 const REVISION = /,"revision":([1-9]\d*),/;
 const CHANGE = /,"revision":(\d+),"changed":true/g;
-const REWOUND = /^\{"ts":"[^"]*","event":"rewound","revision":(\d+),/;
+const REWOUND = /^\{"ts":"[^"]*","event":"rewound","revision":(\d+),/m;
 
 interface Line {
   readonly ts: string;

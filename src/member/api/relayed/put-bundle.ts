@@ -3,7 +3,8 @@
  * identifies one caller and sends one response for all of them. A bundle is not a transaction: each
  * put becomes its own raft entry, and succeeds or fails on its own.
  *
- * - Request: the encoded PutRequests, each prefixed by its length as a varint.
+ * - Request: the clients' addresses as lines of one text, and then the encoded PutRequests. Each is
+ *   prefixed by its length as a varint.
  * - Response: the raft term, then for each put its revision, or 0 and, as length-prefixed JSON,
  *   its failure or `"lost"`.
  * - An empty response means that no put was proposed, and the thread must forward each one alone.
@@ -13,6 +14,7 @@ import { EMPTY_BYTES } from '../../../base/bytes.ts';
 import { CodedError } from '../../../base/coded-error.ts';
 import type { Revision, Term } from '../../../base/ids.ts';
 import { fromJsonBytes, jsonBytes } from '../../../base/json-bytes.ts';
+import { utf8Text } from '../../../base/utf8.ts';
 import type { RpcFailure, UnaryCall } from '../../../grpc/index.ts';
 import { PutRequest, Reader, Writer } from '../../../pb/index.ts';
 import { keyDenial } from '../../apply/key-permissions.ts';
@@ -31,8 +33,38 @@ export interface PutBundlePorts {
   readonly admission: Admission;
 }
 
-/** Only the thread knows whether the call of a lost put is over, so it decides on the retry. */
-const BUNDLED: WriteCall = { cancelled: false, forbidsRetry: true, redirect: 'bundle' };
+/** Stands for the call of one put. Only the thread knows whether that is over, so it decides on a retry. */
+class BundledCall implements WriteCall {
+  readonly forbidsRetry = true;
+  readonly redirect = 'bundle';
+  readonly #bundle: UnaryCall;
+  readonly #peers: Uint8Array;
+  readonly #at: number;
+
+  constructor(bundle: UnaryCall, peers: Uint8Array, at: number) {
+    this.#bundle = bundle;
+    this.#peers = peers;
+    this.#at = at;
+  }
+
+  /** True only if the thread has exited. */
+  get cancelled(): boolean {
+    return this.#bundle.cancelled;
+  }
+
+  /** Decoded only for a write that is late. */
+  get peer(): string {
+    return utf8Text(this.#peers)?.split('\n')[this.#at] ?? '';
+  }
+
+  get user(): string | undefined {
+    return this.#bundle.user;
+  }
+
+  get clientCommonName(): string | undefined {
+    return this.#bundle.clientCommonName;
+  }
+}
 
 const NOT_APPLIED: ReadonlySet<string> = new Set<ServerErrorCode>([
   'SERVER_WRITE_LOST',
@@ -46,9 +78,10 @@ type PutResult = Revision | RpcFailure | 'lost';
 const writer = new Writer();
 
 /** Encodes a bundle's request. The bytes are only valid until this module next encodes anything. */
-export function encodePuts(requests: readonly Uint8Array[]): Uint8Array {
+export function encodePuts(requests: readonly Uint8Array[], peers: readonly string[]): Uint8Array {
   writer.reset();
   for (let at = requests.length - 1; at >= 0; at--) writer.bytes(requests[at] as Uint8Array);
+  writer.string(peers.join('\n'));
   return writer.view();
 }
 
@@ -61,21 +94,22 @@ export function encodePuts(requests: readonly Uint8Array[]): Uint8Array {
 export function proposePuts(call: UnaryCall, bytes: Uint8Array, ports: PutBundlePorts): void {
   ports.callers.find(call, (identity) => {
     if (identity instanceof CodedError) return call.reply(EMPTY_BYTES);
-    const requests = admitAll(call, bytes, identity, ports);
+    const reader = new Reader(bytes);
+    const peers = reader.bytes();
+    const requests = admitAll(call, reader, identity, ports);
     if (requests === undefined) call.reply(EMPTY_BYTES);
-    else proposeAll(call, requests, identity, ports.member);
+    else proposeAll(call, { requests, peers }, identity, ports.member);
   });
 }
 
 /** Proposes the puts in order, and responds when the last of them has completed. */
 function proposeAll(
   call: UnaryCall,
-  requests: readonly PutRequest[],
+  { requests, peers }: { readonly requests: readonly PutRequest[]; readonly peers: Uint8Array },
   identity: Identity,
   member: Member,
 ): void {
   const results = requests.map((): PutResult => 0);
-  const requester = { identity, call: BUNDLED };
   let left = requests.length;
   requests.forEach((request, at) => {
     const done = (outcome: Outcome<'put'>): void => {
@@ -85,7 +119,7 @@ function proposeAll(
       else results[at] = rpcFailure(outcome.error);
       if (--left === 0) call.reply(encodeResults(member.raft.term, results));
     };
-    member.propose('put', request, done, requester);
+    member.propose('put', request, done, { identity, call: new BundledCall(call, peers, at) });
   });
 }
 
@@ -95,12 +129,12 @@ function proposeAll(
  */
 function admitAll(
   call: UnaryCall,
-  bytes: Uint8Array,
+  reader: Reader,
   identity: Identity,
   { member, admission }: PutBundlePorts,
 ): PutRequest[] | undefined {
   const requests: PutRequest[] = [];
-  for (const reader = new Reader(bytes); !reader.done;) {
+  while (!reader.done) {
     const encoded = reader.bytes();
     if (!admission.admits(call, encoded, member.shared)) return undefined;
     const request = PutRequest.decode(encoded);

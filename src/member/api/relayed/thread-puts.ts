@@ -87,7 +87,8 @@ export class ThreadPuts {
     this.#openBundle = undefined;
     // A local call, so that the deadline or cancellation of `first` does not fail the other puts.
     const call = new LocalUnaryCall(bundle.first, (outcome) => this.#settle(bundle, outcome));
-    this.#forwardBundle(call, encodePuts(bundle.requests));
+    const peers = bundle.calls.map(({ peer }) => peer);
+    this.#forwardBundle(call, encodePuts(bundle.requests, peers));
   }
 
   readonly #endTurn = (): void => {

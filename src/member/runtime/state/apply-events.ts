@@ -28,9 +28,11 @@ export function applyEvents(ports: ApplyEventsPorts): ApplyEvents {
       meters.applies.ended(request, outcome, { sinceMs, nowMs: clock.monotonicMs() });
       events.requestApplied.emit(request);
     },
-    settled: ({ id }, outcome) => writes.applied(id)?.(outcome),
-    settledDurably: ({ id }, outcome, index) => writes.appliedDurably(id, outcome, index),
-    quotaExceeded: ({ id }) => {
+    settled: (request, outcome) => writes.settle(request, outcome),
+    settledDurably: (request, outcome, index) => writes.appliedDurably(request, outcome, index),
+    quotaExceeded: (request, outcome) => {
+      const { id } = request;
+      writes.reportLate(request, outcome);
       const respond = writes.applied(id);
       quota.raiseAlarmAfterApply(() =>
         respond?.({ error: new ServerError('SERVER_NO_SPACE', 'database space exceeded') }),

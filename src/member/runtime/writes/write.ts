@@ -25,8 +25,16 @@ const TRANSITIONS: Readonly<Record<WriteState, readonly WriteState[]>> = {
   done: [],
 };
 
+/** A write's client, as its gRPC call describes it. */
+export interface WriteAuthor {
+  readonly peer: string;
+  readonly user: string | undefined;
+  readonly clientCommonName: string | undefined;
+  readonly via?: 'console' | undefined;
+}
+
 /** The client call that made a write. */
-export interface WriteCall extends RedirectableCall {
+export interface WriteCall extends RedirectableCall, Partial<WriteAuthor> {
   readonly cancelled: boolean;
   /** The time until its deadline, which can pass before `cancelled` is set. */
   readonly timeoutMs?: number | undefined;

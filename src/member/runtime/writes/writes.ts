@@ -14,12 +14,13 @@ import { runningMsSince } from '../../../base/running-time.ts';
 import type { ConfChange } from '../../../pb/index.ts';
 import type { Raft } from '../../../raft/index.ts';
 import { encodeEntryData } from '../../apply/entry-data.ts';
-import type { Outcome, RequestKind, RequestOf } from '../../apply/requests.ts';
+import type { LoggedRequest, Outcome, RequestKind, RequestOf } from '../../apply/requests.ts';
 import { ServerError, serverStopped } from '../../cluster/server-error.ts';
 import type { MemberMeters } from '../../meters/member-meters.ts';
 import type { MemberEvents } from '../member-events.ts';
 import type { RequestIds } from '../node/request-ids.ts';
 import { neverTaken } from '../node/timeout-error.ts';
+import { LateWrites } from './late-writes.ts';
 import { Waiters } from './waiters.ts';
 import { UNCANCELLABLE, Write, type WriteCall } from './write.ts';
 
@@ -102,6 +103,7 @@ export class Writes {
   readonly #ports: WritesPorts;
   /** All writes that are not `done`. */
   readonly #waiters = new Waiters<Write>();
+  readonly #late: LateWrites;
   /** Entries share large buffers: one ArrayBuffer per entry would slow every garbage collection. */
   readonly #entries = new ByteArena();
   /** The writes that are `lost` or `queued`. One that completes stays here until the next drain. */
@@ -115,6 +117,7 @@ export class Writes {
   constructor(options: WritesOptions, ports: WritesPorts) {
     this.#options = options;
     this.#ports = ports;
+    this.#late = new LateWrites((write) => ports.events.appliedLate.emit(write));
     ports.events.termStarted.on((term) => this.#requeueLost(term));
     ports.events.stateReplaced.on(() => {
       // The snapshot may include any proposed write, so none of them can be proven lost any more.
@@ -204,11 +207,25 @@ export class Writes {
   }
 
   isAwaited(id: bigint): boolean {
-    return this.#waiters.find(id) !== undefined;
+    return this.#waiters.find(id) !== undefined || this.#late.has(id);
+  }
+
+  /** Completes an applied request, if it waits on this member. */
+  settle(request: LoggedRequest, outcome: Outcome): void {
+    const write = this.#waiters.find(request.id);
+    this.#late.report(request, outcome, cancelledCall(write));
+    if (write === undefined) return;
+    this.#finish(write, this.#ports.meters.applies.endedMs);
+    write.done(outcome);
+  }
+
+  /** To be called before {@link applied} for a request that has succeeded, but whose call will fail. */
+  reportLate(request: LoggedRequest, outcome: Outcome): void {
+    this.#late.report(request, outcome, this.#waiters.find(request.id)?.call);
   }
 
   /**
-   * To be called for every applied request. If it waits on this member, it is now `done`, and the
+   * Replaces {@link settle} to respond later. If the request waits on this member, it is now `done`, and the
    * caller must pass its outcome to the returned function.
    */
   applied(id: bigint): ((outcome: Outcome) => void) | undefined {
@@ -218,19 +235,20 @@ export class Writes {
   }
 
   /**
-   * Replaces {@link applied} for a request whose response must wait until its commit index is
+   * Replaces {@link settle} for a request whose response must wait until its commit index is
    * synced, so that no crash can undo it (NODE-I46). The member's own writes do not wait, so lease
    * expiries need no further fsync.
    */
-  appliedDurably(id: bigint, outcome: Outcome, index: LogIndex): void {
+  appliedDurably(request: LoggedRequest, outcome: Outcome, index: LogIndex): void {
     const { saveCommit, clock } = this.#ports;
-    const write = this.#waiters.find(id);
+    const write = this.#waiters.find(request.id);
     if (write?.call === undefined) {
       saveCommit(index);
-      return this.applied(id)?.(outcome);
+      return this.settle(request, outcome);
     }
     write.enter('syncing');
     saveCommit(index, () => {
+      this.#late.report(request, outcome, cancelledCall(write));
       // It may have timed out.
       if (write.state !== 'syncing') return;
       this.#finish(write, clock.monotonicMs());
@@ -248,6 +266,7 @@ export class Writes {
       // A write that was held back while this member was cut off gets the error of a proposed
       // write. etcd would have sent it over the broken connection, and would return that error.
       const isNeverTaken = write.state === 'queued' && write.startMs > this.#heldMs;
+      if (!write.isUnsent) this.#late.remember(write.id, write.call);
       this.#fail(write, isNeverTaken ? neverTaken() : timeoutError(write.startMs));
     }
     this.#drainQueue((wanted) => {
@@ -442,4 +461,8 @@ export class Writes {
     this.#waiters.remove(write);
     write.enter('done');
   }
+}
+
+function cancelledCall(write: Write | undefined): WriteCall | undefined {
+  return write?.call?.cancelled === true ? write.call : undefined;
 }

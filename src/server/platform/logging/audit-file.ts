@@ -1,10 +1,12 @@
 /**
  * Appends to the audit log asynchronously, one write at a time. Lines that cannot be written are
  * dropped and the member keeps serving. The loss is reported in the server log, and by a marker
- * such as `{"lost":3}` in the file once it is writable again.
+ * such as `{"lost":3}` in the file once it is writable again. The events `start` and `stop` enclose the
+ * lines of each run, so that a missing `stop` reveals a crash.
  */
 
 import { fstat, open, write } from 'node:fs';
+import { open as openHandle, stat } from 'node:fs/promises';
 import { promisify } from 'node:util';
 import type { Logger } from '../../../base/ports/logger.ts';
 import type { LogRotation } from '../../../member/config/log-rotation.ts';
@@ -14,11 +16,14 @@ import { type OpenedFile, RotatingFile } from './rotating-file.ts';
 export const AUDIT_WAITING_BYTES_MAX: number = 16 * 1024 * 1024;
 
 const LINE_FEED = 10;
+/** The end of the line that {@link AuditFile.markStop} writes. */
+const STOP_END = ',"event":"stop"}\n';
 
 /** Only the owner may read the file, because it contains users' keys. */
 const MODE = 0o600;
 
 export class AuditFile {
+  readonly path: string;
   readonly #file: RotatingFile;
   readonly #logger: Logger;
   #waiting: string[] = [];
@@ -29,6 +34,7 @@ export class AuditFile {
   #markerCount = 0;
   #isLosing = false;
   #isWriting = false;
+  #isClosed = false;
   /** Whether the last line in the file is incomplete. */
   #hasPartialLine = false;
   /** Called when nothing is left to write; set by {@link close}. */
@@ -36,6 +42,7 @@ export class AuditFile {
 
   /** Opens the file, or throws the system's error. */
   constructor(path: string, rotation: LogRotation, logger: Logger, opened?: OpenedFile) {
+    this.path = path;
     this.#file = new RotatingFile(path, { rotation, mode: MODE, opened });
     this.#logger = logger;
   }
@@ -47,8 +54,33 @@ export class AuditFile {
     return new AuditFile(path, rotation, logger, { descriptor, bytes });
   }
 
+  /** Writes `start`, after a `gap` if the previous run did not stop. To be called before any write. */
+  markStart(): void {
+    const start = eventLine('start');
+    const gap = eventLine('gap');
+    this.#isWriting = true;
+    void endOf(this.path)
+      .catch((error: unknown) => {
+        this.#logger.warn('failed to read the end of the audit log', { error });
+        return '';
+      })
+      .then((end) => {
+        this.#hasPartialLine = end !== '' && !end.endsWith('\n');
+        this.#waiting.unshift(end === '' || end === STOP_END ? start : gap + start);
+        this.#writeNext();
+      });
+  }
+
+  /** To be called after the last write. It is queued however many lines wait. */
+  markStop(): void {
+    this.#waiting.push(eventLine('stop'));
+    if (!this.#isWriting) this.#writeNext();
+  }
+
   /** Queues any number of newline-terminated lines. */
   write(lines: string): void {
+    // The descriptor's number may belong to another file by now.
+    if (this.#isClosed) return this.#recordLoss(Buffer.from(lines), 'the file is closed');
     if (this.#waitingCharacters >= AUDIT_WAITING_BYTES_MAX) {
       this.#recordLoss(Buffer.from(lines), 'the disk is too slow');
       return;
@@ -65,6 +97,7 @@ export class AuditFile {
 
   /** Resolves when everything has been written, or lost. Nothing may be written afterwards. */
   async close(): Promise<void> {
+    this.#isClosed = true;
     if (this.#isWriting) {
       await new Promise<void>((resolve) => {
         this.#onIdle = resolve;
@@ -125,4 +158,20 @@ export class AuditFile {
     this.#isLosing = true;
     for (const byte of lines) if (byte === LINE_FEED) this.#lostLines++;
   }
+}
+
+function eventLine(event: 'start' | 'stop' | 'gap'): string {
+  return `${JSON.stringify({ ts: new Date().toISOString(), event })}\n`;
+}
+
+/** As many of the last bytes as {@link STOP_END} has. Empty for a pipe or device, which must not be read. */
+async function endOf(path: string): Promise<string> {
+  const found = await stat(path);
+  if (!found.isFile()) return '';
+  const { length } = STOP_END;
+  const file = await openHandle(path);
+  const { buffer, bytesRead } = await file
+    .read(Buffer.alloc(length), 0, length, Math.max(0, found.size - length))
+    .finally(() => file.close());
+  return buffer.toString('latin1', 0, bytesRead);
 }

@@ -5,6 +5,7 @@ import { OpenCalls } from '../../../../src/member/api/open-calls.ts';
 import {
   AuthenticateRequest,
   AuthenticateResponse,
+  AuthService,
   PutRequest,
   PutResponse,
   ResponseHeader,
@@ -83,6 +84,30 @@ describe('audit log', () => {
     audit.record([CALL, { ...CALL, ...login }], 11);
     assert.match(written.join(''), /name:\\"ann\\" /);
     assert.doesNotMatch(written.join(''), /hunter2/);
+  });
+
+  it('RECORDS-I1: nor are the hashes of passwords', () => {
+    const { audit, written } = setUp();
+    const { UserAdd, UserChangePassword } = AuthService.methods;
+    const user = { name: 'ann', password: '', hashedPassword: 'hunter2', options: undefined };
+    const calls = [UserAdd, UserChangePassword].map(({ path, request }) => ({
+      ...CALL,
+      path,
+      request: request.encode(user),
+    }));
+    audit.record(calls, 11);
+    assert.doesNotMatch(written.join(''), /hunter2/);
+  });
+
+  it('RECORDS-I6: a response that reaches its thread after the call -> a late line, unless it read', () => {
+    const { audit, lines } = setUp();
+    const over = { ...CALL, response: undefined };
+    audit.repliedLate({ ...over, reads: 'range' }, []);
+    audit.repliedLate(over, CALL.response ?? []);
+    assert.partialDeepStrictEqual(lines(), [
+      { event: 'late', user: 'ann', revision: 12, changed: true },
+    ]);
+    assert.equal(lines().length, 1);
   });
 
   it('RECORDS-I2: malformed and empty requests and unknown methods still get a line', () => {

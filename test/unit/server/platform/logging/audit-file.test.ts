@@ -27,6 +27,23 @@ describe('AuditFile', () => {
     assert.equal(statSync(path).mode & 0o777, 0o600);
   });
 
+  it('RECORDS-I7: a run without a stop -> the next marks a gap, on a line of its own', async () => {
+    const path = join(directory, 'runs.log');
+    const logger = new RecordingLogger();
+    for (const end of ['stop', 'stop', 'crash', 'crash in a line', 'stop']) {
+      const file = new AuditFile(path, ROTATION, logger);
+      file.markStart();
+      if (end === 'stop') file.markStop();
+      if (end === 'crash in a line') file.write('{"cut');
+      await file.close();
+      file.write('after the close\n');
+    }
+    assert.equal(
+      readFileSync(path, 'utf8').replaceAll(/\{"ts":"[^"]+","event":"(\w+)"\}\n/g, '$1 '),
+      'start stop start stop start gap start {"cut\ngap start stop ',
+    );
+  });
+
   it('rotates a full file, keeping its mode and losing no lines', async () => {
     const path = join(directory, 'full.log');
     const file = await AuditFile.open(
