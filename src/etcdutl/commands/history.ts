@@ -1,15 +1,23 @@
+import { EMPTY_BYTES } from '../../base/bytes.ts';
 import { printableBytes } from '../../base/printable-bytes.ts';
 import { CommandError, ExitCode } from '../../cli/cobra/flag.ts';
 import { RpcError } from '../../grpc/index.ts';
-import { ActivityService, type AuditedChange, FindAuthorsResponse } from '../../pb/index.ts';
+import {
+  ActivityService,
+  FindAuthorsResponse,
+  type KeySearch,
+  type UnaskedMember,
+} from '../../pb/index.ts';
 import type { Session } from '../../server/client/session.ts';
 import { leaseText } from '../../server/request-log/audit-log.ts';
+import { rangeOf } from '../restore/differences.ts';
 import { historyOf } from '../restore/key-history.ts';
 import { type KeyVersion, keyVersions } from '../restore/key-versions.ts';
 import { withRateLimitRetry } from '../restore/rate-limit-retry.ts';
 import { CLIENT_FLAGS, withSession } from './client-flags.ts';
 import { alignedLines, jsonLine, notAskedLines } from './clients-formats.ts';
 import { type Command, type CommandCall, exactly } from './command.ts';
+import { type HistoryEntry, historyEntries } from './history-entries.ts';
 import { unescapeBytes } from './prefix-flag.ts';
 import { unsupportedFormat } from './printer.ts';
 
@@ -27,6 +35,7 @@ export const historyCommand: Command = {
       about: `Maximum number of versions, up to ${LIMIT_MAX}`,
       defaultText: '20',
     },
+    { name: 'prefix', type: 'bool', about: 'Show all keys that begin with the given key' },
     { name: 'show-values', type: 'bool', about: 'Print the values too' },
     ...CLIENT_FLAGS,
   ],
@@ -47,23 +56,21 @@ async function run(
   if (!FORMATS.includes(format)) throw unsupportedFormat(format, FORMATS);
   if (limit < 1 || limit > LIMIT_MAX)
     throw new CommandError(`--limit must be 1 to ${LIMIT_MAX}`, ExitCode.badArguments);
-  const readHistory = historyOf(session, key, { isOneKey: true });
-  const versions = await keyVersions(key, limit, {
+  const isPrefix = flags.isSet('prefix');
+  const keys = isPrefix ? rangeOf(key) : { key, rangeEnd: EMPTY_BYTES };
+  const { versions, compactRevision } = await keyVersions(keys, limit, {
     session: withRateLimitRetry(session, ports.pause),
-    readHistory,
+    readHistory: historyOf(session, key, { isOneKey: !isPrefix }),
   });
-  if (versions.length === 0)
-    throw new CommandError('the key does not exist, and has no history since the last compaction');
-  const { changes, notAsked } = await authorsOf(versions, session);
-  const rows = versions.map((version) =>
-    rowOf(
-      version,
-      changes.find(({ revision }) => revision === version.revision),
-    ),
-  );
-  const values = versions.map(({ row, isDelete }) =>
-    flags.isSet('show-values') && !isDelete ? row?.value : undefined,
-  );
+  const needsOlder = compactRevision > 0 && (versions[limit - 1]?.revision ?? 0) <= compactRevision;
+  const search = needsOlder ? { ...keys, maxRevision: compactRevision, limit } : undefined;
+  const found = await authorsOf(versions, search, session);
+  const { notAsked } = found;
+  const entries = historyEntries(versions, found).slice(0, limit);
+  if (entries.length === 0) throw noHistory(isPrefix, compactRevision, notAsked);
+  const showsKeys = isPrefix || entries.some(({ source }) => source === 'audit log');
+  const rows = entries.map((entry) => rowOf(entry, showsKeys));
+  const values = entries.map(({ value }) => (flags.isSet('show-values') ? value : undefined));
   // One version at a time, since all values together can exceed the longest string.
   if (format === 'json') {
     print('{"versions":[');
@@ -84,35 +91,54 @@ async function run(
   for (const line of notAskedLines(notAsked)) print(`${line}\n`);
 }
 
-function rowOf({ revision, isDelete, row }: KeyVersion, author: AuditedChange | undefined) {
+function noHistory(
+  isPrefix: boolean,
+  compactRevision: number,
+  notAsked: readonly UnaskedMember[],
+): CommandError {
+  const subject = isPrefix ? 'any key with this prefix' : 'this key';
+  if (compactRevision === 0) return new CommandError(`the cluster has never had ${subject}`);
+  const text = `found no change of ${subject} since the compaction at revision ${compactRevision}, or in the audit logs`;
+  return new CommandError([text, ...notAskedLines(notAsked)].join('\n'));
+}
+
+function rowOf(entry: HistoryEntry, showsKeys: boolean) {
+  const { revision, change, key, rangeEnd, bytes, lease, author, source } = entry;
+  const end = rangeEnd.length === 0 ? '' : ` to ${printableBytes(rangeEnd)}`;
   return {
     revision,
-    change: isDelete ? 'delete' : 'put',
-    bytes: isDelete ? undefined : row?.value.length,
-    lease: row === undefined || row.lease === 0n ? undefined : leaseText(row.lease),
+    change,
+    bytes,
+    lease: lease === 0n ? undefined : leaseText(lease),
     time: author && new Date(author.timeMs).toISOString(),
     user: author?.user,
     address: author?.address,
     member: author?.member,
     method: author?.call.split('/').at(-1),
+    ...(showsKeys ? { source, key: printableBytes(key) + end } : {}),
   };
 }
 
 /** The versions are worth showing even on etcd, or to a user who is not root. */
-function authorsOf(
+async function authorsOf(
   versions: readonly KeyVersion[],
+  keys: KeySearch | undefined,
   session: Session,
 ): Promise<FindAuthorsResponse> {
   const revisions = versions.map(({ revision }) => revision);
-  return session
-    .call(ActivityService.methods.FindAuthors, { revisions })
-    .catch((error: unknown) => {
-      const code = error instanceof RpcError ? error.code : undefined;
-      if (code !== 'Unimplemented' && code !== 'PermissionDenied') throw error;
-      const reason =
-        code === 'PermissionDenied'
-          ? 'only root may read the authors'
-          : 'this endpoint runs etcd, or etcd-ts before 0.12';
-      return FindAuthorsResponse.create({ notAsked: [{ name: 'all members', reason }] });
-    });
+  const name = 'all members';
+  try {
+    const found = await session.call(ActivityService.methods.FindAuthors, { revisions, keys });
+    if (keys !== undefined && !found.searchedKeys)
+      found.notAsked.push({ name, reason: 'this endpoint runs 0.12, which cannot search by key' });
+    return found;
+  } catch (error) {
+    const code = error instanceof RpcError ? error.code : undefined;
+    if (code !== 'Unimplemented' && code !== 'PermissionDenied') throw error;
+    const reason =
+      code === 'PermissionDenied'
+        ? 'only root may read the audit logs'
+        : 'this endpoint runs etcd, or etcd-ts before 0.12';
+    return FindAuthorsResponse.create({ notAsked: [{ name, reason }] });
+  }
 }

@@ -1,49 +1,64 @@
-/** The versions of one key that a running cluster still has, through etcd's API. */
-import { KeyValue, KVService } from '../../pb/index.ts';
+/** The versions of a key, or of a range of keys, that a running cluster still has, through etcd's API. */
+import { copyBytes } from '../../base/bytes.ts';
+import { KeyValue, KVService, type RangeRequest, SortOrder, SortTarget } from '../../pb/index.ts';
 import type { Session } from '../../server/client/session.ts';
-import type { ReadHistory } from './key-history.ts';
+import type { KeyEvent, ReadHistory } from './key-history.ts';
 
-export interface KeyVersion {
-  readonly revision: number;
-  readonly isDelete: boolean;
+export interface KeyVersion extends KeyEvent {
   /** For a deletion, the deleted version; undefined if that is compacted. */
   readonly row: KeyValue | undefined;
 }
 
-/** The newest `limit` versions, newest first. `readHistory` must be that of `key`. Rejects with RpcError. */
+export interface KeyVersions {
+  /** Newest first. */
+  readonly versions: readonly KeyVersion[];
+  /** 0 if the cluster has all its history. */
+  readonly compactRevision: number;
+}
+
+/** The newest `limit` versions. `readHistory` must be that of `keys`. Rejects with RpcError. */
 export async function keyVersions(
-  key: Uint8Array,
+  keys: Pick<RangeRequest, 'key' | 'rangeEnd'>,
   limit: number,
   {
     session,
     readHistory,
   }: { readonly session: Pick<Session, 'call'>; readonly readHistory: ReadHistory },
-): Promise<KeyVersion[]> {
+): Promise<KeyVersions> {
   const { Range } = KVService.methods;
-  const end = (await session.call(Range, { key, countOnly: true })).header?.revision ?? 0;
-  const rowAt = async (revision: number): Promise<KeyValue | undefined> => {
+  const end = (await session.call(Range, { ...keys, countOnly: true })).header?.revision ?? 0;
+  const rowAt = async (key: Uint8Array, revision: number): Promise<KeyValue | undefined> => {
     const [row] = (await session.call(Range, { key, revision })).kvs;
     return row && KeyValue.decode(row);
   };
-  let [start, events] = [1, [] as Omit<KeyVersion, 'row'>[]];
+  let [start, events] = [1, [] as KeyEvent[]];
   while (start <= end) {
     events = [];
     const compacted = await readHistory(start, end, (event) => {
       if (event.revision > end) return;
-      if (events.push({ revision: event.revision, isDelete: event.isDelete }) > limit)
-        events.shift();
+      if (events.push({ ...event, key: copyBytes(event.key) }) > limit) events.shift();
     });
     if (compacted === undefined) break;
     start = compacted;
   }
   const versions: KeyVersion[] = [];
-  for (const { revision, isDelete } of events.toReversed()) {
-    const at = isDelete ? revision - 1 : revision;
-    versions.push({ revision, isDelete, row: at < start ? undefined : await rowAt(at) });
+  for (const event of events.toReversed()) {
+    const at = event.isDelete ? event.revision - 1 : event.revision;
+    versions.push({ ...event, row: at < start ? undefined : await rowAt(event.key, at) });
   }
-  // The version that was current at the compaction has no event any more.
-  const oldest = versions.length < limit && start > 1 ? await rowAt(start) : undefined;
-  if (oldest !== undefined && oldest.modRevision < start)
-    versions.push({ revision: oldest.modRevision, isDelete: false, row: oldest });
-  return versions;
+  if (start === 1) return { versions, compactRevision: 0 };
+  if (versions.length === limit) return { versions, compactRevision: start };
+  // The versions that were current at the compaction have no events any more.
+  const { kvs } = await session.call(Range, {
+    ...keys,
+    revision: start,
+    maxModRevision: start - 1,
+    sortTarget: SortTarget.MOD,
+    sortOrder: SortOrder.DESCEND,
+    limit: limit - versions.length,
+    keysOnly: true,
+  });
+  for (const { key, modRevision: revision } of kvs.map((row) => KeyValue.decode(row)))
+    versions.push({ key, revision, isDelete: false, row: await rowAt(key, start) });
+  return { versions, compactRevision: start };
 }

@@ -703,14 +703,17 @@ export function writeCloseClientResponse(_m: CloseClientResponse, _w: Writer): v
 export interface FindAuthorsRequest {
   /** At most 1,000. */
   revisions: number[];
+  /** Also searches by key, for revisions that are compacted. */
+  keys: KeySearch | undefined;
 }
 
 export const FindAuthorsRequest: MessageCodec<FindAuthorsRequest> = {
   typeName: 'etcdts.FindAuthorsRequest',
   fields: [
     { protoName: 'revisions', name: 'revisions', number: 1, kind: 'int64', presence: 'repeated', counter: true },
+    { protoName: 'keys', name: 'keys', number: 2, kind: 'message', presence: 'optional', message: () => KeySearch },
   ],
-  create: (given = {}) => ({ revisions: given.revisions ?? [] }),
+  create: (given = {}) => ({ revisions: given.revisions ?? [], keys: given.keys }),
   decode: (bytes) => FindAuthorsRequest.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newFindAuthorsRequest();
@@ -726,10 +729,10 @@ export const FindAuthorsRequest: MessageCodec<FindAuthorsRequest> = {
 };
 
 export function newFindAuthorsRequest(): FindAuthorsRequest {
-  return { revisions: [] };
+  return { revisions: [], keys: undefined };
 }
 
-const FindAuthorsRequest_NUMBERS: readonly number[] = [1];
+const FindAuthorsRequest_NUMBERS: readonly number[] = [1, 2];
 
 export function mergeFindAuthorsRequest(m: FindAuthorsRequest, r: Reader): void {
   while (!r.done) {
@@ -745,6 +748,13 @@ export function mergeFindAuthorsRequest(m: FindAuthorsRequest, r: Reader): void 
         r.leave(outer);
         break;
       }
+      case 18: {
+        if (m.keys === undefined) m.keys = newKeySearch();
+        const outer = r.enter();
+        mergeKeySearch(m.keys, r);
+        r.leave(outer);
+        break;
+      }
       default:
         r.skipUnknown(tag, FindAuthorsRequest_NUMBERS);
     }
@@ -752,11 +762,223 @@ export function mergeFindAuthorsRequest(m: FindAuthorsRequest, r: Reader): void 
 }
 
 export function writeFindAuthorsRequest(m: FindAuthorsRequest, w: Writer): void {
+  if (m.keys !== undefined) {
+    const mark = w.length;
+    writeKeySearch(m.keys, w);
+    w.delimit(mark);
+    w.tag(18);
+  }
   if (m.revisions.length !== 0) {
     const mark = w.length;
     for (let i = m.revisions.length - 1; i >= 0; i--) {
       w.int64Counter(m.revisions[i] as number);
     }
+    w.delimit(mark);
+    w.tag(10);
+  }
+}
+
+/** etcdts.KeySearch. */
+export interface KeySearch {
+  /** As in a RangeRequest. */
+  key: Uint8Array;
+  rangeEnd: Uint8Array;
+  maxRevision: number;
+  /** The number of writes, newest first; at most 1,000. */
+  limit: number;
+}
+
+export const KeySearch: MessageCodec<KeySearch> = {
+  typeName: 'etcdts.KeySearch',
+  fields: [
+    { protoName: 'key', name: 'key', number: 1, kind: 'bytes', presence: 'implicit' },
+    { protoName: 'range_end', name: 'rangeEnd', number: 2, kind: 'bytes', presence: 'implicit' },
+    { protoName: 'max_revision', name: 'maxRevision', number: 3, kind: 'int64', presence: 'implicit', counter: true },
+    { protoName: 'limit', name: 'limit', number: 4, kind: 'uint32', presence: 'implicit' },
+  ],
+  create: (given = {}) => ({ key: given.key ?? EMPTY_BYTES, rangeEnd: given.rangeEnd ?? EMPTY_BYTES, maxRevision: given.maxRevision ?? 0, limit: given.limit ?? 0 }),
+  decode: (bytes) => KeySearch.decodeFrom(new Reader(bytes)),
+  decodeFrom(reader) {
+    const message = newKeySearch();
+    mergeKeySearch(message, reader);
+    return message;
+  },
+  encode(message) {
+    sharedWriter.reset();
+    writeKeySearch(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  write: writeKeySearch,
+};
+
+export function newKeySearch(): KeySearch {
+  return { key: EMPTY_BYTES, rangeEnd: EMPTY_BYTES, maxRevision: 0, limit: 0 };
+}
+
+const KeySearch_NUMBERS: readonly number[] = [1, 2, 3, 4];
+
+export function mergeKeySearch(m: KeySearch, r: Reader): void {
+  while (!r.done) {
+    const tag = r.tag();
+    switch (tag) {
+      case 10: {
+        m.key = r.bytes();
+        break;
+      }
+      case 18: {
+        m.rangeEnd = r.bytes();
+        break;
+      }
+      case 24: {
+        m.maxRevision = r.int64Counter();
+        break;
+      }
+      case 32: {
+        m.limit = r.uint32();
+        break;
+      }
+      default:
+        r.skipUnknown(tag, KeySearch_NUMBERS);
+    }
+  }
+}
+
+export function writeKeySearch(m: KeySearch, w: Writer): void {
+  if (m.limit !== 0) {
+    w.uint32(m.limit);
+    w.tag(32);
+  }
+  if (m.maxRevision !== 0) {
+    w.int64Counter(m.maxRevision);
+    w.tag(24);
+  }
+  if (m.rangeEnd.length !== 0) {
+    w.bytes(m.rangeEnd);
+    w.tag(18);
+  }
+  if (m.key.length !== 0) {
+    w.bytes(m.key);
+    w.tag(10);
+  }
+}
+
+/**
+ * A put or delete of a request that has changed keys.
+ * etcdts.AuditedWrite.
+ */
+export interface AuditedWrite {
+  change: AuditedChange | undefined;
+  key: Uint8Array;
+  rangeEnd: Uint8Array;
+  isDelete: boolean;
+  /** The log does not show whether its branch of a txn ran. */
+  isUncertain: boolean;
+  /** -1 for a delete, or if the put kept the previous value. */
+  valueSize: number;
+  lease: bigint;
+}
+
+export const AuditedWrite: MessageCodec<AuditedWrite> = {
+  typeName: 'etcdts.AuditedWrite',
+  fields: [
+    { protoName: 'change', name: 'change', number: 1, kind: 'message', presence: 'optional', message: () => AuditedChange },
+    { protoName: 'key', name: 'key', number: 2, kind: 'bytes', presence: 'implicit' },
+    { protoName: 'range_end', name: 'rangeEnd', number: 3, kind: 'bytes', presence: 'implicit' },
+    { protoName: 'is_delete', name: 'isDelete', number: 4, kind: 'bool', presence: 'implicit' },
+    { protoName: 'is_uncertain', name: 'isUncertain', number: 5, kind: 'bool', presence: 'implicit' },
+    { protoName: 'value_size', name: 'valueSize', number: 6, kind: 'int64', presence: 'implicit', counter: true },
+    { protoName: 'lease', name: 'lease', number: 7, kind: 'int64', presence: 'implicit' },
+  ],
+  create: (given = {}) => ({ change: given.change, key: given.key ?? EMPTY_BYTES, rangeEnd: given.rangeEnd ?? EMPTY_BYTES, isDelete: given.isDelete ?? false, isUncertain: given.isUncertain ?? false, valueSize: given.valueSize ?? 0, lease: given.lease ?? 0n }),
+  decode: (bytes) => AuditedWrite.decodeFrom(new Reader(bytes)),
+  decodeFrom(reader) {
+    const message = newAuditedWrite();
+    mergeAuditedWrite(message, reader);
+    return message;
+  },
+  encode(message) {
+    sharedWriter.reset();
+    writeAuditedWrite(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  write: writeAuditedWrite,
+};
+
+export function newAuditedWrite(): AuditedWrite {
+  return { change: undefined, key: EMPTY_BYTES, rangeEnd: EMPTY_BYTES, isDelete: false, isUncertain: false, valueSize: 0, lease: 0n };
+}
+
+const AuditedWrite_NUMBERS: readonly number[] = [1, 2, 3, 4, 5, 6, 7];
+
+export function mergeAuditedWrite(m: AuditedWrite, r: Reader): void {
+  while (!r.done) {
+    const tag = r.tag();
+    switch (tag) {
+      case 10: {
+        if (m.change === undefined) m.change = newAuditedChange();
+        const outer = r.enter();
+        mergeAuditedChange(m.change, r);
+        r.leave(outer);
+        break;
+      }
+      case 18: {
+        m.key = r.bytes();
+        break;
+      }
+      case 26: {
+        m.rangeEnd = r.bytes();
+        break;
+      }
+      case 32: {
+        m.isDelete = r.bool();
+        break;
+      }
+      case 40: {
+        m.isUncertain = r.bool();
+        break;
+      }
+      case 48: {
+        m.valueSize = r.int64Counter();
+        break;
+      }
+      case 56: {
+        m.lease = r.int64();
+        break;
+      }
+      default:
+        r.skipUnknown(tag, AuditedWrite_NUMBERS);
+    }
+  }
+}
+
+export function writeAuditedWrite(m: AuditedWrite, w: Writer): void {
+  if (m.lease !== 0n) {
+    w.int64(m.lease);
+    w.tag(56);
+  }
+  if (m.valueSize !== 0) {
+    w.int64Counter(m.valueSize);
+    w.tag(48);
+  }
+  if (m.isUncertain) {
+    w.bool(m.isUncertain);
+    w.tag(40);
+  }
+  if (m.isDelete) {
+    w.bool(m.isDelete);
+    w.tag(32);
+  }
+  if (m.rangeEnd.length !== 0) {
+    w.bytes(m.rangeEnd);
+    w.tag(26);
+  }
+  if (m.key.length !== 0) {
+    w.bytes(m.key);
+    w.tag(18);
+  }
+  if (m.change !== undefined) {
+    const mark = w.length;
+    writeAuditedChange(m.change, w);
     w.delimit(mark);
     w.tag(10);
   }
@@ -870,6 +1092,9 @@ export interface FindAuthorsResponse {
   changes: AuditedChange[];
   /** Members whose audit logs were not searched, or not to their end. */
   notAsked: UnaskedMember[];
+  writes: AuditedWrite[];
+  /** Whether the request had `keys`. Release 0.12 ignores that field. */
+  searchedKeys: boolean;
 }
 
 export const FindAuthorsResponse: MessageCodec<FindAuthorsResponse> = {
@@ -877,8 +1102,10 @@ export const FindAuthorsResponse: MessageCodec<FindAuthorsResponse> = {
   fields: [
     { protoName: 'changes', name: 'changes', number: 1, kind: 'message', presence: 'repeated', message: () => AuditedChange },
     { protoName: 'not_asked', name: 'notAsked', number: 2, kind: 'message', presence: 'repeated', message: () => UnaskedMember },
+    { protoName: 'writes', name: 'writes', number: 3, kind: 'message', presence: 'repeated', message: () => AuditedWrite },
+    { protoName: 'searched_keys', name: 'searchedKeys', number: 4, kind: 'bool', presence: 'implicit' },
   ],
-  create: (given = {}) => ({ changes: given.changes ?? [], notAsked: given.notAsked ?? [] }),
+  create: (given = {}) => ({ changes: given.changes ?? [], notAsked: given.notAsked ?? [], writes: given.writes ?? [], searchedKeys: given.searchedKeys ?? false }),
   decode: (bytes) => FindAuthorsResponse.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newFindAuthorsResponse();
@@ -894,10 +1121,10 @@ export const FindAuthorsResponse: MessageCodec<FindAuthorsResponse> = {
 };
 
 export function newFindAuthorsResponse(): FindAuthorsResponse {
-  return { changes: [], notAsked: [] };
+  return { changes: [], notAsked: [], writes: [], searchedKeys: false };
 }
 
-const FindAuthorsResponse_NUMBERS: readonly number[] = [1, 2];
+const FindAuthorsResponse_NUMBERS: readonly number[] = [1, 2, 3, 4];
 
 export function mergeFindAuthorsResponse(m: FindAuthorsResponse, r: Reader): void {
   while (!r.done) {
@@ -919,6 +1146,18 @@ export function mergeFindAuthorsResponse(m: FindAuthorsResponse, r: Reader): voi
         m.notAsked.push(item);
         break;
       }
+      case 26: {
+        const item = newAuditedWrite();
+        const outer = r.enter();
+        mergeAuditedWrite(item, r);
+        r.leave(outer);
+        m.writes.push(item);
+        break;
+      }
+      case 32: {
+        m.searchedKeys = r.bool();
+        break;
+      }
       default:
         r.skipUnknown(tag, FindAuthorsResponse_NUMBERS);
     }
@@ -926,6 +1165,16 @@ export function mergeFindAuthorsResponse(m: FindAuthorsResponse, r: Reader): voi
 }
 
 export function writeFindAuthorsResponse(m: FindAuthorsResponse, w: Writer): void {
+  if (m.searchedKeys) {
+    w.bool(m.searchedKeys);
+    w.tag(32);
+  }
+  for (let i = m.writes.length - 1; i >= 0; i--) {
+    const mark = w.length;
+    writeAuditedWrite(m.writes[i] as AuditedWrite, w);
+    w.delimit(mark);
+    w.tag(26);
+  }
   for (let i = m.notAsked.length - 1; i >= 0; i--) {
     const mark = w.length;
     writeUnaskedMember(m.notAsked[i] as UnaskedMember, w);

@@ -193,4 +193,33 @@ describe('who is doing this', { skip: liveSkipReason('etcd', 'etcdctl'), concurr
       ],
     );
   });
+
+  it('history shows a prefix, and after a compaction what the audit logs have', async (t) => {
+    const { a, b, ctl } = await start(t);
+    await ctl(a, '--user=ann:pw', 'put', '/app/shop/tea', 'one');
+    await ctl(a, '--user=ann:pw', 'put', '/app/stays', 'x');
+    await ctl(b, '--user=bob:pw', 'del', '--prefix', '/app/shop/');
+    await ctl(a, ROOT, 'put', '/other', 'x');
+    await ctl(a, ROOT, 'compact', '5');
+    await ctl(a, '--user=ann:pw', 'put', '/app/new', 'x');
+    const history = (...words: string[]) =>
+      etcdutlTs('history', ...words, `--endpoints=${a.endpoint}`);
+    const rows = async (...words: string[]) =>
+      JSON.parse((await history(...words, ROOT, '-w', 'json')).stdout).versions.map(
+        (row: Record<string, unknown>) =>
+          ['revision', 'change', 'user', 'source', 'key'].map((name) => row[name]).join(' '),
+      );
+    const all = [
+      '6 put ann store /app/new',
+      '4 delete bob audit log /app/shop/ to /app/shop0',
+      '3 put ann store /app/stays',
+      '2 put ann audit log /app/shop/tea',
+    ];
+    assert.deepEqual(await rows('--prefix', '/app/'), all);
+    assert.deepEqual(await rows('--prefix', '/app/', '--limit=2'), all.slice(0, 2));
+    assert.deepEqual(await rows('/app/shop/tea'), [all[1], all[3]]);
+    const denied = await history('/app/shop/tea', '--user=bob:pw');
+    assert.equal(denied.code, 1);
+    assert.match(denied.stderr, /compaction at revision 5[^]*only root may read the audit logs/);
+  });
 });

@@ -22,7 +22,7 @@ import type { Feature, FeatureHost } from '../../feature.ts';
 import { AskMembers } from '../ask-members.ts';
 import { arranged, checkListing, requestForMembers } from '../client-rows.ts';
 import { type LocalClientsPorts, localClients } from '../local-clients.ts';
-import { AuditSearch, rewoundLine } from './audit-search.ts';
+import { AuditSearch, newestWrites, rewoundLine } from './audit-search.ts';
 
 const LIST_MS = 2000;
 const SEARCH_MS = 10_000;
@@ -128,7 +128,8 @@ class Activity {
   }
 
   async findAuthors(request: FindAuthorsRequest): Promise<FindAuthorsResponse> {
-    if (request.revisions.length > CHANGES_MAX)
+    const { revisions, keys } = request;
+    if (Math.max(revisions.length, keys?.limit ?? 0) > CHANGES_MAX)
       throw new RpcError(
         'InvalidArgument',
         `at most ${CHANGES_MAX} revisions can be looked up at once`,
@@ -136,11 +137,24 @@ class Activity {
     const { responses: found, notAsked } = await this.members.askAll(
       'authors',
       FindAuthorsRequest.encode(request),
-      (body, from) => decodeResponse(from, FindAuthorsResponse, body),
+      (body, from) => {
+        const response = decodeResponse(from, FindAuthorsResponse, body);
+        if (keys !== undefined && !response.searchedKeys)
+          response.notAsked.push({
+            name: from.name,
+            reason: 'it runs 0.12, which cannot search by key',
+          });
+        return response;
+      },
     );
     return {
       changes: found.flatMap(({ changes }) => changes),
       notAsked: [...notAsked, ...found.flatMap((one) => one.notAsked)],
+      writes: newestWrites(
+        found.flatMap(({ writes }) => writes),
+        keys?.limit ?? 0,
+      ),
+      searchedKeys: keys !== undefined,
     };
   }
 
@@ -172,7 +186,7 @@ class Activity {
     return Uint8Array.of(1);
   }
 
-  async #searchHere({ revisions }: FindAuthorsRequest): Promise<Uint8Array> {
+  async #searchHere({ revisions, keys }: FindAuthorsRequest): Promise<Uint8Array> {
     const { auditLog, name } = this.#ports;
     const path = auditLog()?.path;
     const signal = AbortSignal.timeout(SEARCH_MS);
@@ -181,13 +195,21 @@ class Activity {
       path === undefined
         ? 'it has no audit log'
         : await this.#searches
-            .run(() => search.run(path))
+            .run(async () => {
+              await search.run(path);
+              if (keys !== undefined) await search.runByKey(path, keys);
+            })
             .catch((error: unknown) =>
               signal.aborted ? `the search took over ${SEARCH_MS / 1000} s` : messageOf(error),
             );
     return FindAuthorsResponse.encode({
       changes: search.found.map((change) => ({ ...change, member: name })),
       notAsked: typeof reason === 'string' ? [{ name, reason }] : [],
+      writes: search.writes.map(({ change, ...write }) => ({
+        ...write,
+        change: change && { ...change, member: name },
+      })),
+      searchedKeys: keys !== undefined,
     });
   }
 }

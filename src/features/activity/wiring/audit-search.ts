@@ -2,15 +2,18 @@
  * Finds the calls that created some revisions in a member's audit log and its rotated files. Revisions
  * rise through the files, so each is looked for in one file by bisection. A compressed file is read once.
  * Where they do not rise, as after a restore, a new file begins with a line `rewound`.
+ * A search by key reads whole files, newest first, until it has enough writes.
  */
 import { createReadStream } from 'node:fs';
 import { type FileHandle, open, stat } from 'node:fs/promises';
 import { pipeline, type Readable } from 'node:stream';
 import { createGunzip } from 'node:zlib';
+import { compareBytes } from '../../../base/bytes.ts';
 import type { Revision } from '../../../base/ids.ts';
 import { RpcError } from '../../../grpc/index.ts';
-import { AuditedChange } from '../../../pb/index.ts';
+import { AuditedChange, type AuditedWrite, type KeySearch } from '../../../pb/index.ts';
 import { isCompressedLog, retainedLogs } from '../../../server/platform/logging/rotating-file.ts';
+import { type LoggedCall, loggedWrites } from '../logged-writes.ts';
 
 const PROBE_BYTES = 16 * 1024;
 /** Read around the offset that bisection finds, since threads log slightly out of order. */
@@ -22,16 +25,17 @@ const REVISION = /,"revision":([1-9]\d*),/;
 const CHANGE = /,"revision":(\d+),"changed":true/g;
 const REWOUND = /^\{"ts":"[^"]*","event":"rewound","revision":(\d+),/m;
 
-interface Line {
+interface Line extends LoggedCall {
   readonly ts: string;
   readonly user?: string;
   readonly 'common-name'?: string;
   readonly remote: string;
-  readonly call: string;
 }
 
 export class AuditSearch {
   readonly found: AuditedChange[] = [];
+  /** Newest first. */
+  writes: AuditedWrite[] = [];
   readonly #wanted: Set<Revision>;
   readonly #signal: AbortSignal;
   /** Older files have no valid line above this revision. */
@@ -49,6 +53,31 @@ export class AuditSearch {
       await this.#searchFile(file).catch(ifRotated);
       for (const revision of this.#wanted)
         if (revision > this.#highest) this.#wanted.delete(revision);
+    }
+  }
+
+  /** Fills `writes`. Rejects as {@link run} does. */
+  async runByKey(path: string, search: KeySearch): Promise<void> {
+    this.#highest = search.maxRevision;
+    for (const file of await searchableLogs(path)) {
+      const oldest = this.writes[search.limit - 1]?.change?.revision ?? 0;
+      if (oldest >= this.#highest) return;
+      await this.#searchFileByKey(file, search).catch(ifRotated);
+    }
+  }
+
+  async #searchFileByKey(path: string, search: KeySearch): Promise<void> {
+    const highest = this.#highest;
+    let first: Revision | undefined;
+    for await (const text of this.#wholeLines(path)) {
+      first ??= this.#begin(text);
+      if ((first ?? 0) - OVERLAP > highest) return;
+      const found = text
+        .matchAll(CHANGE)
+        .filter(({ 1: digits }) => Number(digits) <= highest)
+        .flatMap(({ 1: digits, index }) => writesAt(text, index, Number(digits), search))
+        .toArray();
+      if (found.length > 0) this.writes = newestWrites([...found, ...this.writes], search.limit);
     }
   }
 
@@ -124,15 +153,39 @@ export class AuditSearch {
     for (const { 1: digits, index } of text.matchAll(CHANGE)) {
       const revision = Number(digits);
       if (!this.#wanted.has(revision)) continue;
-      const line = parsed(text.slice(text.lastIndexOf('\n', index) + 1, text.indexOf('\n', index)));
+      const line = lineAt(text, index);
       if (line === undefined) continue;
       this.#wanted.delete(revision);
-      const { ts, user = line['common-name'] ?? '', remote: address, call } = line;
-      this.found.push(
-        AuditedChange.create({ revision, timeMs: Date.parse(ts) || 0, user, address, call }),
-      );
+      this.found.push(changeOf(line, revision));
     }
   }
+}
+
+export function newestWrites(writes: readonly AuditedWrite[], limit: number): AuditedWrite[] {
+  return writes
+    .toSorted((a, b) => (b.change?.revision ?? 0) - (a.change?.revision ?? 0))
+    .slice(0, limit);
+}
+
+function changeOf(line: Line, revision: Revision): AuditedChange {
+  const { ts, user = line['common-name'] ?? '', remote: address, call } = line;
+  return AuditedChange.create({ revision, timeMs: Date.parse(ts) || 0, user, address, call });
+}
+
+/** The writes of the line at `index` that name any of `keys`. */
+function writesAt(text: string, index: number, revision: Revision, keys: Keys): AuditedWrite[] {
+  const line = lineAt(text, index);
+  if (line === undefined) return [];
+  return loggedWrites(line)
+    .filter((write) => isBelowEnd(write.key, keys) && isBelowEnd(keys.key, write))
+    .map((write) => ({ ...write, change: changeOf(line, revision) }));
+}
+
+type Keys = Pick<KeySearch, 'key' | 'rangeEnd'>;
+
+function isBelowEnd(start: Uint8Array, { key, rangeEnd }: Keys): boolean {
+  if (rangeEnd.length === 0) return compareBytes(start, key) <= 0;
+  return (rangeEnd.length === 1 && rangeEnd[0] === 0) || compareBytes(start, rangeEnd) < 0;
 }
 
 /**
@@ -166,7 +219,8 @@ async function searchableLogs(path: string): Promise<string[]> {
 }
 
 /** Undefined for a line that a full disk or the window has cut off. */
-function parsed(line: string): Line | undefined {
+function lineAt(text: string, index: number): Line | undefined {
+  const line = text.slice(text.lastIndexOf('\n', index) + 1, text.indexOf('\n', index));
   try {
     return JSON.parse(line) as Line;
   } catch {

@@ -53,3 +53,31 @@ it('long runs of denials hide no write, and a rewind hides the writes that it ha
   assert.deepEqual(await usersOf(path, [2, 3, 4, 5, 6]), ['new', 'u2', 'u3']);
   await assert.rejects(usersOf('/dev/null', [2]), /not a regular file/);
 });
+
+it('a search by key finds the newest writes that name it, in all files, but none that a rewind has undone', async (t) => {
+  const directory = temporaryFolder();
+  t.after(() => rmSync(directory, { recursive: true }));
+  const line = (revision: number, method: string, request: string) =>
+    `${JSON.stringify({ call: `/etcdserverpb.KV/${method}`, request, revision, changed: true })}\n`;
+  const old = [
+    line(2, 'Put', 'key:"b" '),
+    line(3, 'Put', 'key:"bb" '),
+    line(4, 'DeleteRange', 'key:"a" range_end:"b" '),
+    line(5, 'DeleteRange', 'key:"a" range_end:"\\000" '),
+    line(7, 'Put', 'key:"b" '),
+  ];
+  writeFileSync(`${directory}/audit-2026-01-01T00-00-00.000.log.gz`, gzipSync(old.join('')));
+  writeFileSync(
+    `${directory}/audit.log`,
+    `{"ts":"","event":"rewound","revision":6,"previous":7}\n${line(8, 'Put', 'key:"b" ')}${line(9, 'Put', 'key:"b" ')}`,
+  );
+  const revisions = async (end: string, limit: number) => {
+    const search = new AuditSearch([], new AbortController().signal);
+    const keys = { key: Buffer.from('b'), rangeEnd: Buffer.from(end), maxRevision: 8, limit };
+    await search.runByKey(`${directory}/audit.log`, keys);
+    return search.writes.map(({ change }) => change?.revision);
+  };
+  assert.deepEqual(await revisions('', 9), [8, 5, 2]);
+  assert.deepEqual(await revisions('c', 9), [8, 5, 3, 2]);
+  assert.deepEqual(await revisions('c', 2), [8, 5]);
+});
