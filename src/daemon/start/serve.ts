@@ -97,7 +97,7 @@ function pushShutdown(
     // 4. Close the features and the services. No call is in flight now, so the backup includes the
     // last write, and the request and audit logs include the last call.
     // The services come last, since closing the console completes its calls.
-    () => Promise.all(all.map((one) => one.close?.(attempt.isCrash))),
+    () => Promise.all(all.map(async (one) => one.close?.(attempt.isCrash))),
     () => services.close(),
   ];
   // The stack runs its steps in reverse order, so the first step is pushed last.

@@ -36,7 +36,8 @@ export class Logins {
    * Asks a member for the user of a token that is new to this proxy. The name inside a JWT is no
    * substitute: while auth is disabled, nothing has verified it.
    */
-  async lookUp({ hasleader: _, ...metadata }: Metadata, upstream: Upstream): Promise<void> {
+  async lookUp(given: Metadata, upstream: Upstream): Promise<void> {
+    const { hasleader: _, ...metadata } = given;
     const token = tokenIn(metadata);
     if (token === undefined || this.#users.has(digestOf(token))) return;
     const options = { metadata, isRepeatable: true, timeoutMs: LOOKUP_MS };

@@ -129,10 +129,23 @@ function outcomeFields(exchange: Exchange) {
 }
 
 /** Undefined for a request that changes nothing, or that the member has built from its client's. */
-function lateFields({ author, request: { kind, request }, response }: LateWrite) {
+function lateFields(late: LateWrite) {
+  const { kind, request } = late.request;
   const codec = InternalRaftRequest.fields.find(({ name }) => name === kind)?.message?.();
   const [path] = METHODS.entries().find(([, method]) => method.request === codec) ?? [];
   if (codec === undefined || path === undefined || isReadMethod(path)) return undefined;
+  return {
+    call: path,
+    event: 'late',
+    ...caller(late.author),
+    request: messageText(codec, request),
+    ...lateOutcome(late),
+    lease: kind === 'leaseGrant' || kind === 'leaseRevoke' ? leaseText(request.ID) : undefined,
+    code: 'OK',
+  };
+}
+
+function lateOutcome({ request: { kind }, response }: LateWrite) {
   // The casts are safe: the response belongs to a request of `kind`.
   const txn = kind === 'txn' ? (response as ResponseOf['txn']) : undefined;
   const changed =
@@ -140,17 +153,8 @@ function lateFields({ author, request: { kind, request }, response }: LateWrite)
     (txn !== undefined && hasWritten(txn)) ||
     (kind === 'deleteRange' && (response as ResponseOf['deleteRange']).deleted > 0) ||
     (kind === 'leaseRevoke' && (response as ResponseOf['leaseRevoke']).hasDeletedKeys === true);
-  return {
-    call: path,
-    event: 'late',
-    ...caller(author),
-    request: messageText(codec, request),
-    revision: response?.header?.revision || undefined,
-    changed: changed || undefined,
-    succeeded: changed ? txn?.succeeded : undefined,
-    lease: kind === 'leaseGrant' || kind === 'leaseRevoke' ? leaseText(request.ID) : undefined,
-    code: 'OK',
-  };
+  const revision = response?.header?.revision;
+  return changed ? { revision, changed, succeeded: txn?.succeeded } : { revision };
 }
 
 interface Method {

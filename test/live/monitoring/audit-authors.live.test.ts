@@ -85,7 +85,7 @@ describe('authors in the audit log', { skip: liveSkipReason() }, () => {
     const { kvs } = await call(client, RANGE, { key: 'k' });
     const [{ version }] = kvs as [{ version: string }];
     await member.stop();
-    const changes = lines().filter(({ changed }) => changed);
+    const changes = lines().filter(({ changed }) => changed === true);
     assert.ok(changes.some(({ event }) => event === 'late'));
     assert.deepEqual(
       changes.map(({ revision }) => revision).sort((a, b) => a - b),
