@@ -44,10 +44,9 @@ export const historyCommand: Command = {
   run: (call) => withSession(call, (session) => run(call, session)),
 };
 
-async function run(
-  { args: [name = ''], flags, ports, print }: CommandCall,
-  session: Session,
-): Promise<void> {
+async function run(call: CommandCall, session: Session): Promise<void> {
+  const { flags, ports } = call;
+  const [name = ''] = call.args;
   const [format, limit, key] = [
     flags.text('write-out'),
     flags.number('limit'),
@@ -68,11 +67,19 @@ async function run(
   const { notAsked } = found;
   const entries = historyEntries(versions, found).slice(0, limit);
   if (entries.length === 0) throw noHistory(isPrefix, compactRevision, notAsked);
-  const showsKeys = isPrefix || entries.some(({ source }) => source === 'audit log');
+  printEntries(call, entries, notAsked);
+}
+
+function printEntries(
+  { flags, print }: CommandCall,
+  entries: readonly HistoryEntry[],
+  notAsked: readonly UnaskedMember[],
+): void {
+  const showsKeys = flags.isSet('prefix') || entries.some(({ source }) => source === 'audit log');
   const rows = entries.map((entry) => rowOf(entry, showsKeys));
   const values = entries.map(({ value }) => (flags.isSet('show-values') ? value : undefined));
   // One version at a time, since all values together can exceed the longest string.
-  if (format === 'json') {
+  if (flags.text('write-out') === 'json') {
     print('{"versions":[');
     for (const [at, row] of rows.entries()) {
       const value = values[at]?.toBase64();
