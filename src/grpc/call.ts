@@ -32,7 +32,7 @@ export interface Call {
   reads: 'range' | 'txn' | undefined;
   /** Set by the handler of a txn or delete that has changed keys. For the request log only. */
   changedKeys?: boolean;
-  /** Set if the caller has a byte rate limit. A read handler calls it with the response size. */
+  /** Set if the caller has a byte rate limit. A handler that reads keys calls it with the response size. */
   charge?: (bytes: number) => void;
   /** Whether the call was completed by a disconnect, cancellation, deadline or abort. */
   readonly cancelled: boolean;

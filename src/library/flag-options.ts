@@ -209,7 +209,7 @@ export interface FlagOptions {
   readonly autoRepairInterval?: string | undefined;
   /** `--slow-disk-threshold`: WAL fsync latency at which a leader transfers leadership to a member with a faster disk. Also enables a short disk benchmark at startup. 0 disables both. */
   readonly slowDiskThreshold?: string | undefined;
-  /** `--limits-file`: Path to a YAML file of rate limits by user, certificate common name or key prefix. It is reloaded when it changes. */
+  /** `--limits-file`: Path to a YAML file of quotas and rate limits by user, certificate common name or key prefix. It is reloaded when it changes. */
   readonly limitsFile?: string | undefined;
   /** `--auto-reload`: Reload --config-file and the JWT keys when they change, and on SIGHUP. Settings that need a restart are logged. */
   readonly autoReload?: boolean | undefined;

@@ -41,6 +41,7 @@ export { delimited, encodeResponse, responseBytes } from './txn/long-responses.t
 export { type NamedKeys, readsPrevious } from './txn/previous-values.ts';
 export { isReadTxn, isSerializableTxn, txnsIn } from './txn/txn-request.ts';
 export { type Usage, usedBytes, type VisitUsage, walkUsage } from './usage/key-usage.ts';
+export type { PrefixCount } from './usage/prefix-counts.ts';
 export { type PrefixShare, PrefixShares, prefixText } from './usage/prefix-shares.ts';
 export { UsageReporter } from './usage/usage-reporter.ts';
 export { ValueCache } from './value-cache.ts';
@@ -48,6 +49,7 @@ export {
   BacklogMemory,
   type DeliveryObserver,
   EVENT_ENVELOPE_BYTES,
+  type HistoryPace,
   type HistorySize,
   RESPONSE_BYTES_MAX,
   ResponseBacklog,

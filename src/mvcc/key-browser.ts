@@ -73,6 +73,12 @@ export class KeyBrowser {
     return keys;
   }
 
+  /** The length of the key's encoded KeyValue; 0 if the key does not exist. */
+  rowBytes(key: Uint8Array): number {
+    const slot = this.#index.find(key);
+    return slot !== NO_SLOT && this.#index.isLive(slot) ? this.#index.rowBytes(slot) : 0;
+  }
+
   /** Describes a key that is live. */
   describe(key: Uint8Array): ListedKey {
     const slot = this.#index.find(key);

@@ -2,14 +2,16 @@
  * The in-memory key index: all keys with their uncompacted revisions, in byte order. It allocates
  * no object, string or promise per key. See `index/README.md` for its components.
  */
+
 import { assert } from '../base/assert.ts';
 import { ByteSlabs, type SlabRef } from '../base/byte-slabs.ts';
 import { compareBytes, keySuccessor } from '../base/bytes.ts';
 import type { Revision } from '../base/ids.ts';
 import { runSteps, type Steps } from '../base/steps.ts';
 import { checkIndex } from './index/check-index.ts';
-import { type Compaction, KeyCompactor, type RemovedRevision } from './index/key-compactor.ts';
+import { type Compaction, KeyCompactor } from './index/key-compactor.ts';
 import { KeyTree } from './index/key-tree.ts';
+import { type CompactionReport, type RowSizeObserver } from './index/observers.ts';
 import type { KeySpan, RevisionPair, StoredRevision } from './index/positions.ts';
 import type { VisitRevision } from './index/revision-history.ts';
 import { NO_NODE, RevisionHistory } from './index/revision-history.ts';
@@ -21,15 +23,8 @@ import { hashOf, PREFETCHED_KEYS, SlotTable } from './index/slot-table.ts';
 import { SupersededBytes } from './index/superseded-bytes.ts';
 import { loadTree } from './index/tree-loader.ts';
 
-export type { KeySpan, RevisionPair, Slot, StoredRevision };
+export type { CompactionReport, KeySpan, RevisionPair, RowSizeObserver, Slot, StoredRevision };
 export { NO_SLOT, PREFETCHED_KEYS };
-
-/** Callbacks for what {@link KeyIndex.compact} removes. */
-export interface CompactionReport {
-  readonly removed: (revision: RemovedRevision) => void;
-  /** The slot's columns and key can still be read. */
-  readonly freed: (slot: Slot) => void;
-}
 
 /** Columns of a new key's only revision. */
 interface FirstRevision {
@@ -51,6 +46,7 @@ export class KeyIndex {
   readonly superseded: SupersededBytes = new SupersededBytes();
   /** The revisions of the keyless rows that `--bump-revision` has written, in ascending order. */
   readonly keylessRevisions: Revision[] = [];
+  sizes: RowSizeObserver | undefined;
   readonly #columns: SlotColumns = new SlotColumns();
   readonly #history: RevisionHistory = new RevisionHistory();
   readonly #slabs: ByteSlabs;
@@ -230,6 +226,7 @@ export class KeyIndex {
   /** To be called once for each revision, after it is added. */
   setRowBytes(slot: Slot, bytes: number): void {
     if (!this.isLive(slot)) this.superseded.add(this.modMain(slot), bytes, true);
+    this.sizes?.adding(slot, bytes);
     this.#columns.page(slot).setRowBytes(rowOf(slot), bytes);
   }
 
@@ -371,11 +368,14 @@ export class KeyIndex {
     report: CompactionReport,
   ): Uint8Array | undefined {
     assert(slice.keysMax > 0, 'index: keysMax must be positive');
-    const compaction: Compaction = { compactRev, budget: slice.keysMax, removed: report.removed };
+    const { removed } = report;
+    const compaction: Compaction = { compactRev, budget: slice.keysMax, removedBytes: 0, removed };
     const empty: Slot[] = [];
     let slot = this.#slotFrom(slice.from);
     for (let visited = 0; slot !== NO_SLOT && visited < slice.keysMax; visited++) {
       const compacted = this.#compactor.compact(slot, compaction);
+      if (compaction.removedBytes > 0) this.sizes?.compacted(slot, compaction.removedBytes);
+      compaction.removedBytes = 0;
       if (compacted === 'unfinished') break;
       if (compacted === 'empty') empty.push(slot);
       this.#tree.advance();

@@ -7,6 +7,7 @@
  * An invalid request returns an {@link MvccError}. Only a disk failure or a bug throws or rejects, and
  * either is fatal. Apply reports that for a write; other work reports it itself (`StoreWork`).
  */
+
 import { assert } from '../base/assert.ts';
 import { EMPTY_BYTES } from '../base/bytes.ts';
 import type { Revision } from '../base/ids.ts';
@@ -59,11 +60,13 @@ import { isReadTxn } from './txn/txn-request.ts';
 import { oldestRevision, TxnScan } from './txn/txn-scan.ts';
 import { MISS, WriteTxn } from './txn/write-txn.ts';
 import { type UsageScope, type VisitUsage, walkUsage } from './usage/key-usage.ts';
+import { PrefixCounts } from './usage/prefix-counts.ts';
 import { type VerifiedRows, verifyRows } from './verify-rows.ts';
 
 export class Store implements History {
   readonly counters: StoreCounters;
   readonly browser: KeyBrowser;
+  readonly prefixes: PrefixCounts;
   readonly ranges: RangeReader;
   readonly executor: TxnExecutor;
   readonly compactor: Compactor;
@@ -93,6 +96,7 @@ export class Store implements History {
     const { rowBytes, ...revisions } = restored;
     this.#ports = ports;
     this.browser = new KeyBrowser(ports);
+    this.prefixes = new PrefixCounts(ports.index);
     this.cache = ports.values;
     this.counters = ports.counters ?? new StoreCounters();
     this.#revisions = revisions;
@@ -236,8 +240,7 @@ export class Store implements History {
   }
 
   has(key: Uint8Array): boolean {
-    const slot = this.#ports.index.find(key);
-    return slot !== NO_SLOT && this.#ports.index.isLive(slot);
+    return this.browser.rowBytes(key) > 0;
   }
 
   /** Adds a key to the shared rows, if it does not exist or its value is cached. */
@@ -438,11 +441,6 @@ export class Store implements History {
   get memoryBytes(): Readonly<Record<'index' | 'valueCache' | 'writeBuffer', number>> {
     const { index, values, buffer } = this.#ports;
     return { index: index.bytesUsed, valueCache: values.bytesUsed, writeBuffer: buffer.bytesUsed };
-  }
-
-  /** See {@link Compactor.bytesAfterCompaction}. */
-  get bytesAfterCompaction(): number | undefined {
-    return this.compactor.bytesAfterCompaction;
   }
 
   /** Bytes of the rows of bucket `key`, keys included, without those compactions have removed. */

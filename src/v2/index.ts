@@ -23,6 +23,7 @@ export {
   decodeAuthEnabled,
   INDEX_KEY,
   isRowKey,
+  parseRowKey,
   ROW_END,
   ROW_PREFIX,
   ROW_SPAN,

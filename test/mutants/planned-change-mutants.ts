@@ -7,7 +7,7 @@ export const PLANNED_CHANGE_MUTANTS: readonly Mutant[] = [
   {
     name: 'v2-write-not-repeated',
     file: 'src/features/v2/transaction.ts',
-    text: ', call: UNCANCELLABLE',
+    text: 'call: UNCANCELLABLE,',
     replacement: '',
     breaks: 'a v2 write times out in a change of the leader',
     preset: 'planned',

@@ -68,9 +68,8 @@ export const STATE_MUTANTS: readonly Mutant[] = [
   {
     name: 'watch-reads-compacted',
     file: 'src/mvcc/watch/catch-up.ts',
-    text: 'if (reader.next >= compactRevision) return true;',
-    replacement:
-      'if (reader.next >= 0) return (reader.next = Math.max(reader.next, compactRevision)) >= 0;',
+    text: 'if (reader.next < compactRevision) {',
+    replacement: 'if ((reader.next = Math.max(reader.next, compactRevision)) < 0) {',
     breaks: 'a watcher that asks for compacted revisions is given what is left, without a word',
   },
   {

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { utf8Bytes } from '../../src/base/utf8.ts';
 import type { ServiceTable } from '../../src/grpc/index.ts';
-import type { RateLimiter } from '../../src/member/api/rate-limit/rate-limiter.ts';
+import type { Limits } from '../../src/member/api/limits/limits.ts';
 import { unaryHandler } from '../../src/member/api/relayed/main-thread-methods.ts';
 import { readLimits } from '../../src/member/config/limits-file.ts';
 import {
@@ -53,7 +53,7 @@ class History {
   readonly #sim: SimMember;
   readonly #random: SeededRandom;
   readonly #table: ServiceTable;
-  readonly #limits: RateLimiter;
+  readonly #limits: Limits;
   readonly #tokens = new Map<string, string>();
   #forged: Caller[] = [];
   #changes = 0;
@@ -63,7 +63,12 @@ class History {
     const options = { enableV2: true };
     const { table, limits } = simServices({ member, scheduler, random }, options);
     if (threads > 0)
-      this.threads = new SimThreads(threads, member, table, { time: scheduler, random, options });
+      this.threads = new SimThreads(threads, member, table, {
+        time: scheduler,
+        random,
+        limits,
+        options,
+      });
     this.#sim = sim;
     this.#random = new SeededRandom(seed);
     this.#table = this.threads?.table ?? table;
@@ -222,7 +227,7 @@ class History {
       this.#holderOf('root'),
     ];
     const get = { key: utf8Bytes('a'), serializable: true };
-    if (this.#sim.member.shared.hasRateLimits) {
+    if (this.#sim.member.shared.limitsReads) {
       // Callers can share an allowance, so the order of their requests matters.
       for (const caller of callers) await this.#compare([caller], Range, get);
     } else await this.#compare([...this.#forged, ...callers], Range, get);

@@ -9,6 +9,7 @@ import type { Backend } from '../../src/base/ports/backend.ts';
 import type { Logger } from '../../src/base/ports/logger.ts';
 import type { Random } from '../../src/base/ports/random.ts';
 import type { ServiceTable } from '../../src/grpc/index.ts';
+import { type Limits } from '../../src/member/api/limits/limits.ts';
 import { OpenCalls } from '../../src/member/api/open-calls.ts';
 import type { Redirector } from '../../src/member/api/redirect/redirector.ts';
 import type { ServiceOptions } from '../../src/member/api/service-table.ts';
@@ -89,6 +90,7 @@ export interface ProcessOptions extends MemberOptions {
 
 export class MemberProcess {
   threads: SimThreads | undefined;
+  limits: Limits | undefined;
   /** How long each read of the backend takes. With Infinity, reads hang until it is lowered. */
   readMs = 0;
   /** The share of the other reads that are slow, so that writes and compactions overtake them. */
@@ -219,14 +221,16 @@ export class MemberProcess {
       fatal,
     });
     this.#member = member;
-    const { table, redirector } = simServices(
+    const { table, redirector, limits } = simServices(
       { member, scheduler: time, random, calls: this.#calls },
       { maxRequestBytes: this.#options.maxRequestBytes, ...this.#options.services },
     );
     this.#table = table;
+    this.limits = limits;
     this.#redirector = redirector;
     const { threads = 0 } = this.#ports;
-    if (threads > 0) this.threads = new SimThreads(threads, member, this.#table, { time, random });
+    if (threads > 0)
+      this.threads = new SimThreads(threads, member, this.#table, { time, random, limits });
     return member;
   }
 

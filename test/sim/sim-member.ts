@@ -8,6 +8,7 @@ import assert from 'node:assert/strict';
 import type { FileErrorCode } from '../../src/base/ports/file-system.ts';
 import type { LineLevel, Logger } from '../../src/base/ports/logger.ts';
 import type { ServiceTable } from '../../src/grpc/index.ts';
+import { type Limits } from '../../src/member/api/limits/limits.ts';
 import { clusterId, memberId } from '../../src/member/cluster/ids.ts';
 import { MEMORY_PLAN_DEFAULT } from '../../src/member/config/memory-plan.ts';
 import { bootstrap } from '../../src/member/data-dir/bootstrap.ts';
@@ -119,6 +120,10 @@ export class SimMember {
 
   get member(): Member {
     return this.#process.member;
+  }
+
+  get limits(): Limits {
+    return this.#process.limits ?? assert.fail('the member does not run');
   }
 
   get backend(): MemoryBackend {

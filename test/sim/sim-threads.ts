@@ -2,6 +2,7 @@
  * Connection threads of a simulated member. Each batch between one and the main thread is delayed by a draw, and
  * each call goes to a thread by a draw, too.
  */
+
 import { assert } from '../../src/base/assert.ts';
 import { latin1 } from '../../src/base/bytes.ts';
 import type { Clock } from '../../src/base/ports/clock.ts';
@@ -10,6 +11,7 @@ import type { Scheduler } from '../../src/base/ports/scheduler.ts';
 import { type ServiceTable, SharedMessages } from '../../src/grpc/index.ts';
 import { Callers } from '../../src/member/api/callers.ts';
 import { ClientRequests } from '../../src/member/api/client-requests.ts';
+import { type Limits } from '../../src/member/api/limits/limits.ts';
 import {
   PUT_PATH,
   withMainThreadMethods,
@@ -24,7 +26,8 @@ import { type JoinedRelayPorts, joinedRelay, routed } from '../support/faults/jo
 export interface SimThreadPorts {
   readonly time: Clock & Scheduler;
   readonly random: Random;
-  /** Must be those of the services. */
+  /** Both must be those of the services. */
+  readonly limits: Limits;
   readonly options?: Pick<ServiceOptions, 'enableV2' | 'signedTokens'>;
 }
 
@@ -42,7 +45,11 @@ export class SimThreads {
     const { time, random } = ports;
     const options = { trustsCommonNames: true, authTokenTtlMs: 300_000, ...ports.options };
     const callers = new Callers(options, member);
-    const all = withMainThreadMethods(services, options, { member, callers });
+    const all = withMainThreadMethods(services, options, {
+      member,
+      callers,
+      rates: ports.limits.rates,
+    });
     const relay: JoinedRelayPorts = {
       time,
       shared: new SharedMessages(RING_BYTES),

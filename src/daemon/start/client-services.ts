@@ -5,8 +5,8 @@ import { CallCounters, type ServiceTable } from '../../grpc/index.ts';
 import { Callers } from '../../member/api/callers.ts';
 import { ClientRequests } from '../../member/api/client-requests.ts';
 import { LeaseRenewers } from '../../member/api/lease-renewers.ts';
+import { Limits } from '../../member/api/limits/limits.ts';
 import { LeaderWatch, OpenCalls } from '../../member/api/open-calls.ts';
-import { RateLimiter } from '../../member/api/rate-limit/rate-limiter.ts';
 import { Redirector } from '../../member/api/redirect/redirector.ts';
 import { withMainThreadMethods } from '../../member/api/relayed/main-thread-methods.ts';
 import { failureOf } from '../../member/api/rpc-errors.ts';
@@ -41,7 +41,7 @@ export class ClientServices implements Reloadable {
   readonly featureMethods: Map<string, ServiceMethod> = new Map();
   readonly renewers: LeaseRenewers;
   readonly counters: CallCounters;
-  readonly limits: RateLimiter;
+  readonly limits: Limits;
   readonly requestLog: RequestLog;
   readonly table: ServiceTable;
   readonly threads: ConnectionThreads;
@@ -81,13 +81,8 @@ export class ClientServices implements Reloadable {
       trustsCommonNames: config.clientTls?.clientCertAuth ?? false,
       signedTokens: this.#signedTokens(),
     };
-    this.callers = new Callers(options, member);
-    this.limits = new RateLimiter({
-      member,
-      logger,
-      callers: this.callers,
-      scheduler: realScheduler,
-    });
+    const callers = (this.callers = new Callers(options, member));
+    this.limits = new Limits({ member, logger, callers, scheduler: realScheduler });
     const redirector = new Redirector(member, this.calls);
     this.renewers = new LeaseRenewers(member);
     this.table = serviceTable(options, {
@@ -108,7 +103,11 @@ export class ClientServices implements Reloadable {
       meters,
       writeAudit,
       connections: this.connections,
-      table: withMainThreadMethods(this.table, options, { member, callers: this.callers }),
+      table: withMainThreadMethods(this.table, options, {
+        member,
+        callers,
+        rates: this.limits.rates,
+      }),
       counters: this.counters,
       requests: this.requests,
       loggers: { 'etcd-ts': parts.logger, rpc: logger },

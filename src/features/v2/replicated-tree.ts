@@ -3,11 +3,13 @@
  * local replica, and their changes are proposed as one transaction, which fails if another member
  * wrote in between.
  */
+
 import { defined } from '../../base/assert.ts';
 import type { CodedError } from '../../base/coded-error.ts';
 import type { Clock } from '../../base/ports/clock.ts';
 import type { Logger } from '../../base/ports/logger.ts';
 import type { Scheduler, Timer } from '../../base/ports/scheduler.ts';
+import { type Outcome } from '../../member/apply/requests.ts';
 import { spaceCost } from '../../member/apply/space-cost.ts';
 import { ServerError } from '../../member/cluster/server-error.ts';
 import type { MemberView } from '../../member/runtime/member-view.ts';
@@ -22,7 +24,7 @@ import {
   type TreeEvent,
   type WriteRequest,
 } from '../../v2/index.ts';
-import { proposeAsRoot, transaction, unguarded } from './transaction.ts';
+import { nodePuts, proposeAsRoot, transaction, unguarded } from './transaction.ts';
 import { TreeFollower } from './tree-follower.ts';
 import type { TreeImport } from './tree-import.ts';
 import { Turns } from './turns.ts';
@@ -45,6 +47,8 @@ type Fail = (error: CodedError<string>) => void;
 interface WaitingWrite {
   readonly request: WriteRequest;
   readonly done: (outcome: WriteOutcome) => void;
+  /** Its batch has exceeded a prefix quota, which must not fail the other writes. */
+  readonly isAlone?: true;
 }
 
 export interface ReplicatedTreePorts {
@@ -237,6 +241,8 @@ export class ReplicatedTree {
       this.#isProposing = false;
       const writes = batch.splice(0);
       if (result === 'outdated') this.#writes = [...writes, ...this.#writes];
+      else if (writes.length > 1 && result !== 'done' && result.code === 'SERVER_OVER_QUOTA')
+        this.#writes.unshift(...writes.map((write) => ({ ...write, isAlone: true as const })));
       else {
         const error = result === 'done' ? undefined : result;
         writes.forEach(({ request, done }, at) => {
@@ -308,10 +314,12 @@ export class ReplicatedTree {
       member.quota.raiseAlarm(() => onResult(noSpace));
       return;
     }
-    proposeAsRoot(member, request, (outcome) => {
+    const quota = { clientPuts: nodePuts(request), isBatched: this.#batch.length > 1 };
+    const onOutcome = (outcome: Outcome<'txn'>): void => {
       if (outcome.error === undefined) onResult(outcome.response.succeeded ? 'done' : 'outdated');
       else onResult(outcome.error.code === 'AUTH_OLD_REVISION' ? 'outdated' : outcome.error);
-    });
+    };
+    proposeAsRoot(member, request, onOutcome, quota);
   }
 }
 
@@ -326,6 +334,7 @@ type BatchResult = 'done' | 'outdated' | CodedError<string>;
 
 /** How many writes the next transaction takes: at least one, limited by count and by size. */
 function batchSize(writes: readonly WaitingWrite[]): number {
+  if (writes[0]?.isAlone === true) return 1;
   let bytes = 0;
   for (const [at, { request }] of writes.entries()) {
     if (at === DRY_RUN_WRITES_MAX || bytes > BATCH_BYTES) return at;

@@ -1,9 +1,11 @@
 /** Builds and proposes the v3 transactions that store changes to the v2 tree. */
-import { fromLatin1 } from '../../base/bytes.ts';
+
+import { fromLatin1, latin1 } from '../../base/bytes.ts';
 import type { Revision } from '../../base/ids.ts';
 import type { Outcome } from '../../member/apply/requests.ts';
 import type { MemberView } from '../../member/runtime/member-view.ts';
 import { UNCANCELLABLE } from '../../member/runtime/writes/write.ts';
+import { type Requester } from '../../member/runtime/writes/writes.ts';
 import {
   Compare,
   CompareResult,
@@ -13,7 +15,7 @@ import {
   RequestOp,
   TxnRequest,
 } from '../../pb/index.ts';
-import { INDEX_KEY, type TreeChanges } from '../../v2/index.ts';
+import { INDEX_KEY, parseRowKey, type TreeChanges } from '../../v2/index.ts';
 
 export type Proposer = Pick<MemberView, 'auth' | 'propose'>;
 
@@ -22,11 +24,17 @@ export function proposeAsRoot(
   member: Proposer,
   request: TxnRequest,
   done: (outcome: Outcome<'txn'>) => void,
+  quota?: Pick<Requester, 'clientPuts' | 'isBatched'>,
 ): void {
   const { isEnabled, revision } = member.auth;
   const identity = isEnabled ? { username: 'root', revision } : undefined;
   // Even a lost expiry or ticket is proposed again, since clients' writes wait for it.
-  member.propose('txn', request, done, { identity, isInternal: true, call: UNCANCELLABLE });
+  member.propose('txn', request, done, {
+    ...quota,
+    identity,
+    isInternal: true,
+    call: UNCANCELLABLE,
+  });
 }
 
 /**
@@ -49,6 +57,13 @@ export function transaction(
     success: operations(changes),
     failure: operations(otherwise),
   });
+}
+
+/** The puts of nodes. A delete has none: it writes only the index and an event. */
+export function nodePuts({ success }: TxnRequest): PutRequest[] {
+  return success
+    .flatMap(({ requestPut }) => requestPut ?? [])
+    .filter(({ key }) => parseRowKey(latin1(key))?.kind === 'node');
 }
 
 /** Builds a transaction that applies `changes` unconditionally. */

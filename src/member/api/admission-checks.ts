@@ -71,8 +71,9 @@ export interface Check {
 }
 
 const rateLimits: Check = {
-  appliesTo: (method) => method.rateLimited,
-  passes: (status) => !status.hasRateLimits,
+  appliesTo: (method) => method.rateLimited !== false,
+  passes: ({ limitsReads, limitsWrites }, _call, _request, { rateLimited }) =>
+    (!limitsReads || rateLimited === 'writes') && (!limitsWrites || rateLimited === 'reads'),
   enforce: (pending, { limits }) => limits.enforce(pending),
 };
 
@@ -237,6 +238,9 @@ export const CLIENT_CHECKS: readonly Check[] = [
 export const REQUEST_CHECKS: readonly Check[] = [reservedKeys, protectedKeys, access, quota];
 
 export const CHECKS: readonly Check[] = [...CLIENT_CHECKS, ...REQUEST_CHECKS];
+
+/** The main thread charges each put of a bundle itself (`RateLimiter.admitsPut`). */
+export const BUNDLE_CHECKS: readonly Check[] = CHECKS.filter((check) => check !== rateLimits);
 
 function rejectWith(code: Parameters<typeof failureOf>[0]): Check['enforce'] {
   return ({ call }) => call.fail(failureOf(code));

@@ -1,6 +1,5 @@
 /** The Auth service: logins, and user and role management. Every request goes through raft. */
 import type { Identity } from '../../auth/index.ts';
-import type { Random } from '../../base/ports/random.ts';
 import { utf8Bytes } from '../../base/utf8.ts';
 import { KEY_BYTES_MAX } from '../../bbolt/index.ts';
 import { RpcError, type UnaryCall } from '../../grpc/index.ts';
@@ -42,19 +41,15 @@ import {
   type MessageCodec,
 } from '../../pb/index.ts';
 import type { AuthRequestOf, AuthResponseOf, RequestOf } from '../apply/requests.ts';
-import { PASSWORD_BYTES_MAX, type Passwords } from '../authn/passwords.ts';
-import type { SignedTokens } from '../authn/signed-tokens.ts';
+import { PASSWORD_BYTES_MAX } from '../authn/passwords.ts';
 import { completeHeader, type MemberView } from '../runtime/member-view.ts';
 import type { Callers } from './callers.ts';
 import { responder, type ServiceEntry, unary } from './decoded-request.ts';
-import { Login } from './login.ts';
+import { Login, type LoginPorts } from './login.ts';
 import { unexpectedFailure } from './rpc-errors.ts';
 
-export interface AuthServicePorts {
+export interface AuthServicePorts extends LoginPorts {
   readonly callers: Callers;
-  readonly passwords: Passwords;
-  readonly random: Random;
-  readonly signedTokens: SignedTokens | undefined;
 }
 
 const NAME_TOO_LONG = new RpcError(

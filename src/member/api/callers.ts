@@ -3,6 +3,7 @@
  * enabled. A request that goes through raft is authorized again when it is applied, for the user
  * found here, and fails if users or roles have changed in between.
  */
+
 import {
   AuthError,
   type AuthStore,
@@ -14,6 +15,7 @@ import { CodedError } from '../../base/coded-error.ts';
 import type { Call } from '../../grpc/index.ts';
 import type { SignedTokens } from '../authn/signed-tokens.ts';
 import type { MemberView } from '../runtime/member-view.ts';
+import { type Client } from './limits/limit.ts';
 import { rpcFailure } from './rpc-errors.ts';
 
 export interface CallerOptions {
@@ -133,6 +135,11 @@ export class Callers {
 /** The client certificate's common name. Ignored for a gRPC gateway, which presents its own. */
 export function certifiedName(call: Call): string | undefined {
   return call.metadata('grpcgateway-accept') === undefined ? call.clientCommonName : undefined;
+}
+
+/** The names by which limits select a caller. */
+export function clientOf(call: Call, { username }: Pick<Identity, 'username'>): Client {
+  return { user: username, commonName: certifiedName(call) ?? '' };
 }
 
 /** Returns AUTH_USER_EMPTY for an anonymous caller while auth is enabled. */

@@ -185,7 +185,9 @@ class KvService {
     const done = responder<'txn'>(call, (response) => {
       if (isNested) unnestRanges(request, response);
       call.changedKeys = hasWritten(response);
-      return this.#encode(TxnResponse, response);
+      const encoded = this.#encode(TxnResponse, response);
+      call.charge?.(lengthOf(encoded));
+      return encoded;
     });
     if (!isNested) return this.#member.propose('txn', request, done, { identity, call });
     const nested = nestRanges(request);

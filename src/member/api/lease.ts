@@ -1,4 +1,5 @@
 /** The Lease service. Grants and revocations go through raft; the leader alone renews leases. */
+
 import type { AuthError, Identity } from '../../auth/index.ts';
 import { EMPTY_BYTES } from '../../base/bytes.ts';
 import { joined, type MaybeChunked } from '../../base/chunks.ts';
@@ -22,9 +23,10 @@ import {
 } from '../../pb/index.ts';
 import { keyDenial, leaseDenial } from '../apply/key-permissions.ts';
 import { completeHeader, fullHeader, type MemberView } from '../runtime/member-view.ts';
-import { type Callers, checkAuthenticated } from './callers.ts';
+import { type Callers, checkAuthenticated, clientOf } from './callers.ts';
 import { decoded, responder, type ServiceEntry, unary } from './decoded-request.ts';
 import { encodeTimeToLive } from './lease-keys.ts';
+import { type LeaseLimits } from './limits/lease-limits.ts';
 import { rpcFailure, unexpectedFailure } from './rpc-errors.ts';
 
 /** Limit for pending keep-alives per stream. At the limit, the stream stops reading requests. */
@@ -36,12 +38,7 @@ export const SLICE_LEASES = 4096;
 /** What etcd reports for an unknown lease. */
 const NO_LEASE: LeaseInfo = { remainingTtlS: -1, grantedTtlS: 0, keys: [] };
 
-export function leaseService(
-  member: MemberView,
-  callers: Callers,
-  onRenewed: Service['onRenewed'],
-): ServiceEntry[] {
-  const service = { member, callers, onRenewed };
+export function leaseService(service: Service): ServiceEntry[] {
   return [
     unary('/etcdserverpb.Lease/LeaseGrant', LeaseGrantRequest, (call, request) =>
       grant(call, request, service),
@@ -63,17 +60,25 @@ export function leaseService(
 interface Service {
   readonly member: MemberView;
   readonly callers: Callers;
+  readonly limits: Pick<LeaseLimits, 'admit'>;
   readonly onRenewed: (call: Call, id: LeaseId, ttlS: number) => void;
 }
 
-function grant(call: UnaryCall, request: LeaseGrantRequest, { member, callers }: Service): void {
+function grant(call: UnaryCall, request: LeaseGrantRequest, service: Service): void {
+  const { member, callers, limits } = service;
   const ID = request.ID === 0n ? member.newLeaseId() : request.ID;
-  const done = responder<'leaseGrant'>(call, (response) => {
+  const respond = responder<'leaseGrant'>(call, (response) => {
     response.header = completeHeader(member, response.header);
     return LeaseGrantResponse.encode(response);
   });
   callers.admitUser(call, (identity) =>
-    member.propose('leaseGrant', { ...request, ID }, done, { identity, call }),
+    limits.admit(call, { client: clientOf(call, identity), id: ID }, (settled) => {
+      const done: typeof respond = (outcome) => {
+        settled?.(outcome.error === undefined);
+        respond(outcome);
+      };
+      member.propose('leaseGrant', { ...request, ID }, done, { identity, call });
+    }),
   );
 }
 

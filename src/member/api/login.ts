@@ -2,6 +2,7 @@
  * Auth.Authenticate. The member that receives the call checks the password. A simple token is then
  * replicated through raft, so that all members accept it; a JWT is signed locally.
  */
+
 import { AuthError } from '../../auth/index.ts';
 import type { Random } from '../../base/ports/random.ts';
 import type { UnaryCall } from '../../grpc/index.ts';
@@ -10,6 +11,7 @@ import type { Outcome } from '../apply/requests.ts';
 import type { Passwords } from '../authn/passwords.ts';
 import type { SignedTokens } from '../authn/signed-tokens.ts';
 import type { MemberView } from '../runtime/member-view.ts';
+import { type RateLimiter } from './limits/rate-limiter.ts';
 import { rpcFailure, unexpectedFailure } from './rpc-errors.ts';
 
 const LETTERS = 'abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ';
@@ -20,6 +22,7 @@ type Done = (outcome: Outcome<'authenticate'>) => void;
 export interface LoginPorts {
   readonly passwords: Passwords;
   readonly random: Random;
+  readonly rates: Pick<RateLimiter, 'admitsLogin'>;
   readonly signedTokens: SignedTokens | undefined;
 }
 
@@ -52,7 +55,8 @@ export class Login {
       call.fail(unexpectedFailure(error, this.#member));
       return;
     }
-    if (!call.cancelled) this.#propose(call, request, { revision, done });
+    if (!call.cancelled && this.#ports.rates.admitsLogin(call, request.name))
+      this.#propose(call, request, { revision, done });
   }
 
   #propose(

@@ -29,10 +29,10 @@ interface MethodPolicy {
    */
   readonly access: 'anyone' | 'user' | 'root' | 'handler';
   /**
-   * Whether `--limits-file` applies. It never does to lease renewals, logins, releases of locks, and
-   * what an operator needs during an incident.
+   * As what the rates of requests count it. They never apply to lease renewals, logins, releases of
+   * locks, and what an operator needs during an incident.
    */
-  readonly rateLimited: boolean;
+  readonly rateLimited: false | 'reads' | 'writes' | 'either';
   /** The kind of request, for the checks that need its keys or its size. */
   readonly operation?: 'range' | 'put' | 'deleteRange' | 'txn' | 'leaseGrant';
   /** Whether the request is rejected when it would exceed the backend quota. */
@@ -63,7 +63,7 @@ export const METHODS: readonly Method[] = [
   ...rows(KVService, {
     Range: {
       access: 'handler',
-      rateLimited: true,
+      rateLimited: 'reads',
       operation: 'range',
       learner: 'serializable',
       redirect: 'call',
@@ -71,10 +71,10 @@ export const METHODS: readonly Method[] = [
       console: 'read',
       proxy: 'retry',
     },
-    RangeStream: { access: 'handler', rateLimited: true, operation: 'range', http: [] },
+    RangeStream: { access: 'handler', rateLimited: 'reads', operation: 'range', http: [] },
     Put: {
       access: 'handler',
-      rateLimited: true,
+      rateLimited: 'writes',
       operation: 'put',
       quota: true,
       redirect: 'call',
@@ -82,14 +82,14 @@ export const METHODS: readonly Method[] = [
     },
     DeleteRange: {
       access: 'handler',
-      rateLimited: true,
+      rateLimited: 'writes',
       operation: 'deleteRange',
       redirect: 'call',
       http: ['kv/deleterange'],
     },
     Txn: {
       access: 'handler',
-      rateLimited: true,
+      rateLimited: 'either',
       operation: 'txn',
       quota: true,
       redirect: 'call',
@@ -107,7 +107,7 @@ export const METHODS: readonly Method[] = [
   ...rows(WatchService, {
     Watch: {
       access: 'handler',
-      rateLimited: true,
+      rateLimited: 'reads',
       redirect: 'watch',
       http: ['watch'],
       console: 'read',
@@ -116,7 +116,7 @@ export const METHODS: readonly Method[] = [
   ...rows(LeaseService, {
     LeaseGrant: {
       access: 'handler',
-      rateLimited: true,
+      rateLimited: 'writes',
       operation: 'leaseGrant',
       quota: true,
       redirect: 'call',
@@ -139,7 +139,7 @@ export const METHODS: readonly Method[] = [
     },
     LeaseTimeToLive: {
       access: 'handler',
-      rateLimited: true,
+      rateLimited: 'reads',
       redirect: 'lease',
       http: ['lease/timetolive', 'kv/lease/timetolive'],
       console: 'read',
@@ -147,7 +147,7 @@ export const METHODS: readonly Method[] = [
     },
     LeaseLeases: {
       access: 'handler',
-      rateLimited: true,
+      rateLimited: 'reads',
       http: ['lease/leases', 'kv/lease/leases'],
       console: 'read',
       proxy: 'retry',
@@ -312,19 +312,19 @@ export const METHODS: readonly Method[] = [
     },
   }),
   ...rows(LockService, {
-    Lock: { access: 'handler', rateLimited: true, http: ['lock/lock'], proxy: 'cancel' },
+    Lock: { access: 'handler', rateLimited: 'writes', http: ['lock/lock'], proxy: 'cancel' },
     Unlock: { access: 'handler', rateLimited: false, http: ['lock/unlock'] },
   }),
   ...rows(ElectionService, {
     Campaign: {
       access: 'handler',
-      rateLimited: true,
+      rateLimited: 'writes',
       http: ['election/campaign'],
       proxy: 'cancel',
     },
-    Proclaim: { access: 'handler', rateLimited: true, http: ['election/proclaim'] },
-    Leader: { access: 'handler', rateLimited: true, http: ['election/leader'], proxy: 'retry' },
-    Observe: { access: 'handler', rateLimited: true, http: ['election/observe'] },
+    Proclaim: { access: 'handler', rateLimited: 'writes', http: ['election/proclaim'] },
+    Leader: { access: 'handler', rateLimited: 'reads', http: ['election/leader'], proxy: 'retry' },
+    Observe: { access: 'handler', rateLimited: 'reads', http: ['election/observe'] },
     Resign: { access: 'handler', rateLimited: false, http: ['election/resign'] },
   }),
   ...rows(SpaceService, {

@@ -32,7 +32,7 @@ export type MappedCode =
   | MvccErrorCode
   | LeaseErrorCode
   | AuthErrorCode
-  | ServerErrorCode
+  | Exclude<ServerErrorCode, 'SERVER_OVER_QUOTA'>
   | MembershipErrorCode
   | ApiErrorCode
   | Extract<BackendErrorCode, 'BACKEND_CLOSED' | 'BACKEND_NO_SPACE'>;
@@ -199,7 +199,10 @@ export function failureOf(code: MappedCode): RpcFailure {
 /** The gRPC status for any error. An unmapped error becomes Internal, and its text is not sent. */
 export function rpcFailure(error: unknown): RpcFailure {
   if (error instanceof RpcError) return error;
-  return (error instanceof CodedError ? FAILURES.get(String(error.code)) : undefined) ?? UNMAPPED;
+  if (!(error instanceof CodedError)) return UNMAPPED;
+  if (error.code === 'SERVER_OVER_QUOTA')
+    return { code: 'ResourceExhausted', message: error.message };
+  return FAILURES.get(String(error.code)) ?? UNMAPPED;
 }
 
 /**

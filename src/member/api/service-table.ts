@@ -1,4 +1,5 @@
 /** Builds the table of all gRPC methods by path, each wrapped in its admission checks. */
+
 import type { AuthStore } from '../../auth/index.ts';
 import type { Random } from '../../base/ports/random.ts';
 import type { Scheduler } from '../../base/ports/scheduler.ts';
@@ -23,6 +24,7 @@ import { healthService } from './health.ts';
 import { kvService } from './kv.ts';
 import { leaseService } from './lease.ts';
 import type { LeaseRenewers } from './lease-renewers.ts';
+import { type Limits } from './limits/limits.ts';
 import { lockService } from './lock.ts';
 import { maintenanceService } from './maintenance.ts';
 import type { OpenCalls, StreamAudit } from './open-calls.ts';
@@ -43,7 +45,7 @@ export interface ServiceOptions extends AdmissionOptions, CallerOptions {
 
 export interface ServicePorts {
   readonly member: Member;
-  readonly limits: AdmissionPorts['limits'];
+  readonly limits: Limits;
   readonly scheduler: Scheduler;
   readonly random: Random;
   readonly passwords: Passwords;
@@ -59,13 +61,13 @@ export interface ServicePorts {
 }
 
 export function serviceTable(options: ServiceOptions, ports: ServicePorts): ServiceTable {
-  const { member, scheduler, random, passwords, calls, redirector, streams } = ports;
+  const { member, scheduler, random, passwords, calls, redirector, streams, limits } = ports;
   const callers = new Callers(options, member);
   const auth = (): AuthStore => member.auth;
   const admission: AdmissionPorts = {
     calls,
     streams,
-    limits: ports.limits,
+    limits: limits.rates,
     requests: ports.requests,
     redirector,
     callers,
@@ -79,8 +81,13 @@ export function serviceTable(options: ServiceOptions, ports: ServicePorts): Serv
     new Map([
       ...kvService(options, member, callers, redirector),
       rangeStreamMethod(options, member, callers),
-      ...leaseService(member, callers, (call, id, ttlS) => {
-        if (ports.renewers?.note(call, id, ttlS) === true) streams?.renewed(call, id);
+      ...leaseService({
+        member,
+        callers,
+        limits: limits.leases,
+        onRenewed: (call, id, ttlS) => {
+          if (ports.renewers?.note(call, id, ttlS) === true) streams?.renewed(call, id);
+        },
       }),
       ...clusterService(member),
       ...maintenanceService(member, callers),
@@ -91,6 +98,7 @@ export function serviceTable(options: ServiceOptions, ports: ServicePorts): Serv
         random,
         calls,
         streams,
+        limits,
         hub: member.hub,
         meters: member.meters.watches,
         callers,
@@ -100,7 +108,13 @@ export function serviceTable(options: ServiceOptions, ports: ServicePorts): Serv
         catchUp: () => member.catchUp.kick(),
         fatal: (error) => member.fatal(error),
       }),
-      ...authService(member, { callers, passwords, random, signedTokens: options.signedTokens }),
+      ...authService(member, {
+        callers,
+        passwords,
+        random,
+        rates: limits.rates,
+        signedTokens: options.signedTokens,
+      }),
       ...featureMethods(ports.featureMethods),
       whoAmIMethod(callers),
       ...healthService(member),

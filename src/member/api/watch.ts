@@ -18,8 +18,10 @@ import type { ClientWatcher } from '../../pb/index.ts';
 import { type WatchCreateRequest, WatchRequest } from '../../pb/index.ts';
 import type { WatchMeters } from '../meters/watch-meters.ts';
 import type { V2Protection } from '../runtime/state/v2-protection.ts';
-import type { Callers } from './callers.ts';
+import { type Callers, clientOf } from './callers.ts';
 import { decoded, type ServiceEntry } from './decoded-request.ts';
+import { type Limits } from './limits/limits.ts';
+import { type StreamLimits } from './limits/stream-limits.ts';
 import type { OpenCalls, OpenWatch, StreamAudit } from './open-calls.ts';
 import { rpcFailure } from './rpc-errors.ts';
 import type { ReviewedStream, WatchAccess } from './watch-access.ts';
@@ -36,6 +38,7 @@ export interface WatchServicePorts {
   readonly random: Random;
   readonly callers: Callers;
   readonly access: WatchAccess;
+  readonly limits: Pick<Limits, 'openStream'>;
   readonly v2Protection: Pick<V2Protection, 'restrictionFor'>;
   readonly calls: Pick<OpenCalls, 'setWatch'>;
   /** A function, because installing a snapshot replaces the auth store. */
@@ -63,10 +66,11 @@ class WatchCall implements OpenWatch, ReviewedStream {
   readonly #call: BidiCall;
   readonly #ports: WatchServicePorts;
   readonly #stream: WatchStream;
+  readonly #limits: StreamLimits;
   readonly #progress: Timer;
   /** A request whose response is blocked by backpressure. No further request is read meanwhile. */
   #blocked: WatchRequest | undefined;
-  /** A create request waits for its caller's identity. No further request is read meanwhile. */
+  /** A create request waits for its caller's identity or limits. No further request is read meanwhile. */
   #isAuthenticating = false;
   #isClosed = false;
   /** Once set, nothing more is sent, so that the client resumes from before the lost events. */
@@ -89,7 +93,9 @@ class WatchCall implements OpenWatch, ReviewedStream {
     this.#call = call;
     this.#ports = ports;
     const sendMany = call.sendMany?.bind(call);
+    this.#limits = ports.limits.openStream(call, () => this.#resumePaused());
     this.#stream = hub.openStream({
+      pace: this.#limits,
       send: this.#sink((response) => this.#send(response)),
       sendMany: sendMany && this.#sink(sendMany),
       restriction: ports.v2Protection.restrictionFor(() => this.#username ?? ''),
@@ -123,7 +129,8 @@ class WatchCall implements OpenWatch, ReviewedStream {
   }
 
   list(count: number, revision: Revision): ClientWatcher[] {
-    const { unsynced, watchers } = this.#stream;
+    const { watchers } = this.#stream;
+    const unsynced = this.#stream.unsynced.union(this.#stream.paused);
     const listed = [...unsynced].sort((a, b) => a.next - b.next).slice(0, count);
     for (const watcher of watchers) {
       if (listed.length >= count) break;
@@ -161,6 +168,7 @@ class WatchCall implements OpenWatch, ReviewedStream {
       for (const id of denied)
         yield this.#inHub(() => this.#stream.revoke(id, denialReason(denial)));
     }
+    this.#limits.count(this.watchers);
     this.#inHub(() => this.#stream.release());
     this.#continue();
   }
@@ -202,6 +210,12 @@ class WatchCall implements OpenWatch, ReviewedStream {
     };
   }
 
+  #resumePaused(): boolean {
+    this.#inHub(() => this.#stream.resumePaused());
+    this.#ports.catchUp();
+    return this.#stream.paused.size > 0;
+  }
+
   #inHub<Result>(work: () => Result): Result {
     return observed(work, this.#ports.fatal);
   }
@@ -209,6 +223,7 @@ class WatchCall implements OpenWatch, ReviewedStream {
   #close(): void {
     this.#isClosed = true;
     this.#progress.cancel();
+    this.#limits.close();
     if (this.#username !== undefined) this.#ports.access.remove(this.#username, this);
     this.#inHub(() => this.#stream.close());
   }
@@ -233,7 +248,7 @@ class WatchCall implements OpenWatch, ReviewedStream {
     if (createRequest === undefined) return this.#handle(request, undefined);
     this.#isAuthenticating = true;
     let isPaused = false;
-    this.#ports.callers.find(this.#call, (identity) => {
+    this.#admit(createRequest, (identity, excess) => {
       this.#isAuthenticating = false;
       if (this.#isClosed) return;
       // The token could not be checked. A client retries a stream, but not a cancelled watcher.
@@ -241,12 +256,33 @@ class WatchCall implements OpenWatch, ReviewedStream {
         return this.#fail({ ...rpcFailure(identity), code: 'Unavailable' });
       // Not while the stream is held, which would end its review. The request is then repeated.
       if (!(identity instanceof CodedError) && !this.#stream.isFull) this.#noteUser(identity);
-      this.#handle(request, authorizeWatch(createRequest, identity, this.#ports.auth()));
+      const denial = authorizeWatch(createRequest, identity, this.#ports.auth());
+      this.#handle(request, denial ?? (excess && denialReason(excess)));
       if (isPaused && this.#blocked === undefined) this.#call.resume();
     });
     if (!this.#isAuthenticating) return;
     isPaused = true;
     this.#call.pause();
+  }
+
+  /** Finds the caller, and waits for its limits. A caller without permission uses up none. */
+  #admit(
+    create: WatchCreateRequest,
+    done: (identity: Identity | CodedError<string>, excess?: RpcFailure) => void,
+  ): void {
+    const { callers, auth } = this.#ports;
+    const call = this.#call;
+    callers.find(call, (identity) => {
+      if (identity instanceof CodedError || authorizeWatch(create, identity, auth()) !== undefined)
+        return done(identity);
+      let hasWaited = false;
+      this.#limits.admit(clientOf(call, identity), create.key, (excess) => {
+        // An identity is valid only until users or roles change.
+        if (hasWaited && auth().staleness(identity) !== undefined) this.#admit(create, done);
+        else done(identity, excess);
+      });
+      hasWaited = true;
+    });
   }
 
   #handle(request: WatchRequest, denial: string | undefined): void {
@@ -260,6 +296,7 @@ class WatchCall implements OpenWatch, ReviewedStream {
       this.#call.pause();
       return;
     }
+    if (!this.#isClosed) this.#limits.count(this.watchers);
     const { createRequest } = request;
     const { streams, catchUp } = this.#ports;
     if (createRequest !== undefined) streams?.watched(this.#call, createRequest, denial);

@@ -18,6 +18,8 @@ export type ServerErrorCode =
   | 'SERVER_TOO_MANY_REQUESTS'
   | 'SERVER_CORRUPT'
   | 'SERVER_NO_SPACE'
+  /** A prefix quota has rejected a write. The message is meant for the client. */
+  | 'SERVER_OVER_QUOTA'
   | 'SERVER_REVISION_MAX'
   | 'SERVER_TIMEOUT_WAIT_APPLIED'
   | 'SERVER_START_REFUSED'

@@ -164,7 +164,7 @@ export function assembleMember(
     writes,
     logger,
     state: () => state,
-    bytesAfterCompaction: () => data().store.bytesAfterCompaction,
+    bytesAfterCompaction: () => data().store.compactor.bytesAfterCompaction,
   });
   const removal = new Removal(options, {
     scheduler,

@@ -58,7 +58,7 @@ import type { WatchCatchUp } from './state/watch-catch-up.ts';
 import { MemberTasks } from './tasks/member-tasks.ts';
 import { Publisher, type PublisherPorts } from './tasks/publisher.ts';
 import { startTimers } from './timers.ts';
-import type { Requester, Writes } from './writes/writes.ts';
+import type { Proposer, Requester, Writes } from './writes/writes.ts';
 
 export class Member implements MemberView {
   readonly clock: Clock;
@@ -67,6 +67,8 @@ export class Member implements MemberView {
   readonly responses: MemberPorts['responses'];
   readonly raft: MemberNode;
   readonly writes: Writes;
+  /** Receives the requests of {@link propose}: `writes`, or the prefix quotas in front of it. */
+  proposer: Proposer;
   readonly leases: Leases;
   readonly redirection: Redirection;
   readonly health: Health;
@@ -190,7 +192,7 @@ export class Member implements MemberView {
     this.#parts = parts;
     this.#state = parts.state;
     this.raft = parts.node;
-    this.writes = parts.writes;
+    this.writes = this.proposer = parts.writes;
     this.leases = parts.leases;
     this.redirection = parts.redirection;
     this.health = parts.health;
@@ -360,7 +362,7 @@ export class Member implements MemberView {
     done: (outcome: Outcome<K>) => void,
     requester?: Requester,
   ): void {
-    this.writes.propose(kind, request, this.#continuations.done(done), requester);
+    this.proposer.propose(kind, request, this.#continuations.done(done), requester);
   }
 
   linearizable(read: WaitingRead): void {

@@ -61,3 +61,8 @@ export function readRevisionKey(key: Uint8Array): RevisionKey {
     throw new BackendError('BACKEND_CORRUPT', defined(revisionTooHigh(key), 'it must be too high'));
   return { main, sub, tombstone };
 }
+
+/** The size of a row of bucket `key`, with its key. A tombstone's key has one more byte, its mark. */
+export function storedRowBytes(valueBytes: number, isTombstone: boolean): number {
+  return REVISION_KEY_BYTES + Number(isTombstone) + valueBytes;
+}

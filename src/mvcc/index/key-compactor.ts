@@ -1,5 +1,7 @@
 /** Compacts the revisions of one key in the index. */
+
 import type { Revision } from '../../base/ids.ts';
+import { storedRowBytes } from '../backend/revision-key.ts';
 import { type HistoryNode, NO_NODE, type RevisionHistory } from './revision-history.ts';
 import { isTombstone, subOf } from './revision-tag.ts';
 import type { Slot } from './slot.ts';
@@ -21,6 +23,8 @@ export interface Compaction {
   readonly compactRev: Revision;
   /** How many more revisions may be removed before the compaction yields to the event loop. */
   budget: number;
+  /** Grows by the size of each removed row. */
+  removedBytes: number;
   readonly removed: (revision: RemovedRevision) => void;
 }
 
@@ -51,6 +55,7 @@ export class KeyCompactor {
     if (older !== NO_NODE) return 'unfinished';
     const tag = page.modTag(row);
     if (!isTombstone(tag) || main === compaction.compactRev) return 'kept';
+    compaction.removedBytes += storedRowBytes(page.rowBytes(row), true);
     compaction.removed({ main, sub: subOf(tag), tombstone: true });
     return 'empty';
   }
@@ -78,6 +83,7 @@ export class KeyCompactor {
   #report(node: HistoryNode, compaction: Compaction): void {
     const tag = this.#history.tag(node);
     const main = this.#history.main(node);
+    compaction.removedBytes += storedRowBytes(this.#history.rowBytes(node), isTombstone(tag));
     compaction.removed({ main, sub: subOf(tag), tombstone: isTombstone(tag) });
   }
 }

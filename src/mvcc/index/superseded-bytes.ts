@@ -3,7 +3,7 @@
  * the revision that overwrites or deletes its key, and a tombstone from its own.
  */
 import type { Revision } from '../../base/ids.ts';
-import { REVISION_KEY_BYTES } from '../backend/revision-key.ts';
+import { storedRowBytes } from '../backend/revision-key.ts';
 
 /** A step of the running total covers at most this share of the uncompacted history, plus a revision. */
 const STEP_SHARE = 1 / 256;
@@ -31,8 +31,7 @@ export class SupersededBytes {
       this.#fullTotal = total + STEP_SHARE * (total - this.#compactedTotal);
     }
     this.#revision = revision;
-    // A tombstone's key has one more byte, its mark.
-    this.#last.total += REVISION_KEY_BYTES + Number(isTombstone) + valueBytes;
+    this.#last.total += storedRowBytes(valueBytes, isTombstone);
   }
 
   /**

@@ -2,7 +2,7 @@
 import { keySuccessor } from '../../base/bytes.ts';
 import type { Revision } from '../../base/ids.ts';
 import type { Steps } from '../../base/steps.ts';
-import { REVISION_KEY_BYTES } from '../backend/revision-key.ts';
+import { storedRowBytes } from '../backend/revision-key.ts';
 import { prefixSpan } from '../key-browser.ts';
 import { type KeyIndex, NO_SLOT, type Slot } from '../key-index.ts';
 
@@ -161,10 +161,10 @@ class RowCounter {
     const { recent } = this.#scope;
     if (this.#next === undefined && !isTombstone) {
       usage.keys = 1;
-      usage.liveBytes = REVISION_KEY_BYTES + rowBytes;
+      usage.liveBytes = storedRowBytes(rowBytes, false);
     } else {
       usage.historyRevisions++;
-      usage.historyBytes += REVISION_KEY_BYTES + Number(isTombstone) + rowBytes;
+      usage.historyBytes += storedRowBytes(rowBytes, isTombstone);
     }
     if (recent !== undefined && main > recent.after && main <= recent.last) usage.recentWrites++;
     this.#next = main - 1;

@@ -4,6 +4,8 @@ import type { RevisionPair } from '../key-index.ts';
 import { type History, type HistoryRow, LONG_REVISION_ROWS } from '../ports.ts';
 import type { ResponseRoom } from '../response-room.ts';
 import type { PassPlan } from './catch-up-queue.ts';
+import { type EventBatch } from './event-batch.ts';
+import { allowanceOf, chargeHistory } from './history-pace.ts';
 import {
   type Match,
   PassEvents,
@@ -21,6 +23,7 @@ import { watchedKeys } from './watcher-spec.ts';
 export const PASS_BYTES_MAX: number = 8 * 1024 * 1024;
 /**
  * The limit while the client buffers are full: watchers progress, and a stalled one holds little.
+ * It also applies if no reader's rate limit allows more.
  */
 export const SMALL_PASS_BYTES_MAX: number = 256 * 1024;
 /** Watchers that receive a response or become synced in one turn. */
@@ -97,13 +100,14 @@ export class CatchUpPass {
   covered: HistorySize | undefined;
 
   constructor(groups: WatcherGroups, history: () => History, room: ResponseRoom) {
-    const bytesMax = room.hasRoomFor(Infinity) ? PASS_BYTES_MAX : SMALL_PASS_BYTES_MAX;
+    this.#plan = groups.startReading(history().compactRevision);
+    const isWanted = this.#plan.readers.some((one) => allowanceOf(one) > SMALL_PASS_BYTES_MAX);
+    const bytesMax = isWanted && room.hasRoomFor(Infinity) ? PASS_BYTES_MAX : SMALL_PASS_BYTES_MAX;
     this.#groups = groups;
     this.#history = history;
     this.#room = room;
     this.#readBytesMax = Math.min(READ_BYTES_MAX, bytesMax);
     this.#events = new PassEvents(groups.queue.index, bytesMax);
-    this.#plan = groups.startReading(history().compactRevision);
   }
 
   /** Runs the pass. If a history read fails, requeues the watchers and rejects with that error. */
@@ -250,16 +254,20 @@ export class CatchUpPass {
   }
 
   /** Returns whether the reader has received a response or become synced. */
-  #serve(reader: Watcher, end: Revision): boolean {
-    const events = reader.next < end ? this.#events.eventsFor(reader) : undefined;
+  #serve(reader: Watcher, passEnd: Revision): boolean {
+    const all = reader.next < passEnd ? this.#events.eventsFor(reader) : undefined;
+    const cut = all && chargeHistory(reader, all);
+    const events = cut === undefined ? all : (all as EventBatch).before(cut);
+    const end = cut ?? passEnd;
     // Many clients resume after the header's revision, so it names only what this response covers.
     const covered = Math.min(end - 1, this.#groups.revision);
     if (events !== undefined) reader.stream.deliver(reader, covered, events);
     this.#groups.stopReading(reader, end);
+    if (cut !== undefined && reader.state === 'queued') this.#groups.pause(reader);
     return events !== undefined || reader.state === 'synced';
   }
 
-  /** Requeues the readers of full streams, cancels compacted readers, and returns the others. */
+  /** Returns the readers that can be served. The others are requeued, cancelled or paused. */
   #checkReaders(): Watcher[] {
     const { compactRevision } = this.#history();
     return this.#plan.readers.filter((reader) => {
@@ -268,10 +276,11 @@ export class CatchUpPass {
         this.#groups.stopReading(reader);
         return false;
       }
-      if (reader.next >= compactRevision) return true;
-      this.#groups.retire(reader, 'compacted');
-      reader.stream.deliverCompacted(reader, compactRevision);
-      return false;
+      if (reader.next < compactRevision) {
+        this.#groups.retire(reader, 'compacted');
+        reader.stream.deliverCompacted(reader, compactRevision);
+      } else if (allowanceOf(reader) === 0) this.#groups.pause(reader);
+      return reader.state === 'reading';
     });
   }
 }

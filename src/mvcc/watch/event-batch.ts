@@ -57,6 +57,13 @@ export class EventBatch {
     return part.revisions === 0 ? undefined : part;
   }
 
+  /** The events before `revision`; undefined if there are none. */
+  before(revision: Revision): EventBatch | undefined {
+    const part = new EventBatch();
+    for (const event of this.#events) if (event.revision < revision) part.add(event);
+    return part.count === 0 ? undefined : part;
+  }
+
   #partOf(watcher: WatcherSpec): EventBatch {
     const part = new EventBatch();
     for (const event of this.#events) if (watcher.wants(event)) part.add(event);

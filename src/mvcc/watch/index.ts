@@ -5,4 +5,5 @@ export type { MemberHeader } from './response-encoder.ts';
 export { type WatchCounts, WatchHub, type WatchHubOptions } from './watch-hub.ts';
 export type { ResumptionLimits, WatchStream } from './watch-stream.ts';
 export type { DeliveryObserver } from './watcher-groups.ts';
+export type { HistoryPace } from './watcher-spec.ts';
 export { type Restriction, requestedKeys } from './watcher-spec.ts';

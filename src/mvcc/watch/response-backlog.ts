@@ -4,10 +4,11 @@
  *
  * They wait here and not in the transport, which resets streams that hold much under memory pressure.
  */
+
 import { lengthOf } from '../../base/chunks.ts';
 import { type SpoolableMessage, SpooledBytes } from '../../base/spool.ts';
 import type { FramedResponses } from './response-encoder.ts';
-import type { Restriction } from './watcher-spec.ts';
+import type { HistoryPace, Restriction } from './watcher-spec.ts';
 
 /** etcd queues 128 responses for a stream, and has one more on its way to the transport. */
 export const BACKLOG_RESPONSES_MAX = 129;
@@ -29,6 +30,7 @@ export interface ResponseSink {
   /** Set by a sink that decodes the responses, so that they must not be spooled. */
   readonly readsEvents?: boolean;
   readonly restriction?: Restriction | undefined;
+  readonly pace?: HistoryPace | undefined;
 }
 
 export type Output = SpoolableMessage | FramedResponses;

@@ -167,7 +167,7 @@ export class WatchHub implements ChangeSink {
     let slowWatchers = 0;
     for (const { state } of this.#watchers()) {
       watchers++;
-      if (state === 'queued' || state === 'reading') slowWatchers++;
+      if (state !== 'synced' && state !== 'compacted') slowWatchers++;
     }
     let pendingEvents = 0;
     for (const stream of this.#streams) pendingEvents += stream.pendingEvents;

@@ -7,6 +7,7 @@ import type { CoalescedEvents } from './coalesced-events.ts';
 import type { CommitDelivery } from './commit-delivery.ts';
 import type { EncodedEvents } from './encoded-events.ts';
 import type { EventBatch } from './event-batch.ts';
+import { allowanceOf } from './history-pace.ts';
 import {
   type BacklogMemory,
   type Output,
@@ -16,7 +17,13 @@ import {
 import type { ResponseEncoder } from './response-encoder.ts';
 import { type StreamPort, Watcher } from './watcher.ts';
 import type { WatcherGroups } from './watcher-groups.ts';
-import { overlaps, type WatcherOptions, type WatchId, watchedKeys } from './watcher-spec.ts';
+import {
+  type HistoryPace,
+  overlaps,
+  type WatcherOptions,
+  type WatchId,
+  watchedKeys,
+} from './watcher-spec.ts';
 
 /** The watch ID of a response that concerns no watcher, or all of them (etcd's InvalidWatchID). */
 const INVALID_WATCH_ID: WatchId = -1n;
@@ -46,6 +53,8 @@ export interface ResumptionLimits {
  */
 export class WatchStream implements StreamPort {
   readonly unsynced: Set<Watcher> = new Set();
+  readonly paused: Set<Watcher> = new Set();
+  readonly pace: HistoryPace | undefined;
   readonly #sink: ResponseSink;
   readonly #backlog: ResponseBacklog;
   readonly #encoder: ResponseEncoder;
@@ -74,6 +83,7 @@ export class WatchStream implements StreamPort {
     onClose: (stream: WatchStream) => void,
   ) {
     this.#sink = sink;
+    this.pace = sink.pace;
     this.#backlog = new ResponseBacklog(sink, shared.backlogs);
     this.#encoder = shared.encoder;
     this.#groups = shared.groups;
@@ -141,6 +151,11 @@ export class WatchStream implements StreamPort {
     this.#backlog.drained();
     if (!this.#backlog.isBlocked) this.#pendingEvents = 0;
     this.#updateFull();
+  }
+
+  /** Queues the paused watchers that have an allowance again. The caller should run the next pass. */
+  resumePaused(): void {
+    for (const watcher of this.paused) if (allowanceOf(watcher) > 0) this.#groups.resume(watcher);
   }
 
   /** Makes the stream full until {@link release}, so that it gets no event of a later commit. */
@@ -286,6 +301,7 @@ export class WatchStream implements StreamPort {
 
   #add(id: WatchId, options: WatcherOptions): void {
     const watcher = new Watcher(id, options, this, this.#firstNeeded(options));
+    watcher.createdAt = this.#groups.revision;
     watcher.resumeRevision = options.startRevision || this.#groups.revision;
     const { restriction } = this.#sink;
     if (restriction !== undefined && overlaps(options, restriction))

@@ -93,6 +93,19 @@ export class WatcherGroups {
     this.regroup(reader);
   }
 
+  /** Takes an unsynced watcher out of the queue, so that neither passes nor writes spend time on it. */
+  pause(reader: Watcher): void {
+    this.queue.remove(reader);
+    reader.state = 'paused';
+    reader.stream.paused.add(reader);
+    reader.stream.pace?.paused();
+  }
+
+  resume(watcher: Watcher): void {
+    watcher.stream.paused.delete(watcher);
+    this.regroup(watcher);
+  }
+
   /** Advances to the `revision` of a new store. Synced watchers must catch up on the gap. */
   advanceTo(revision: Revision, watchers: Iterable<Watcher>): void {
     const previous = this.revision;
@@ -115,6 +128,9 @@ export class WatcherGroups {
       case 'reading':
         this.queue.remove(watcher);
         break;
+      case 'paused':
+        watcher.stream.paused.delete(watcher);
+        break;
       case 'compacted':
       case 'closed':
         break;
@@ -127,7 +143,7 @@ export class WatcherGroups {
   /** `watchers` are those of all open streams. */
   checkInvariants(watchers: Iterable<Watcher>): void {
     this.synced.checkInvariants();
-    const counts = { synced: 0, queued: 0, reading: 0, compacted: 0, closed: 0 };
+    const counts = { synced: 0, queued: 0, reading: 0, paused: 0, compacted: 0, closed: 0 };
     for (const watcher of watchers) {
       const { state, stream } = watcher;
       counts[state]++;
@@ -135,6 +151,10 @@ export class WatcherGroups {
       assert(
         stream.unsynced.has(watcher) === behind,
         "watch: the unsynced set must match the watchers' states",
+      );
+      assert(
+        stream.paused.has(watcher) === (state === 'paused'),
+        "watch: the paused set must match the watchers' states",
       );
       assert(
         !behind || watcher.next <= this.revision,

@@ -29,6 +29,17 @@ export interface Restriction {
   readonly applies: () => boolean;
 }
 
+/** The rate limits of one stream. */
+export interface HistoryPace {
+  /** While false, nothing is limited or charged. */
+  readonly isActive: boolean;
+  /** How many bytes of events on `key` the stream may get now. */
+  allowance(key: Uint8Array): number;
+  charge(key: Uint8Array, bytes: number): void;
+  /** A watcher is paused. The stream's owner must call `resumePaused` later. */
+  paused(): void;
+}
+
 export function overlaps({ key, range }: WatcherOptions, { start, end }: Restriction): boolean {
   if (range === 'single') return key >= start && key < end;
   return key < end && (range === 'open' || range.end > start);

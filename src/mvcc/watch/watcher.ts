@@ -5,7 +5,13 @@ import type { CoalescedEvents } from './coalesced-events.ts';
 import type { EncodedEvents } from './encoded-events.ts';
 import type { EventBatch } from './event-batch.ts';
 import type { WatchEvent } from './watch-event.ts';
-import type { Restriction, WatcherOptions, WatcherSpec, WatchId } from './watcher-spec.ts';
+import type {
+  HistoryPace,
+  Restriction,
+  WatcherOptions,
+  WatcherSpec,
+  WatchId,
+} from './watcher-spec.ts';
 
 /**
  * Where a watcher gets its events from.
@@ -13,13 +19,15 @@ import type { Restriction, WatcherOptions, WatcherSpec, WatchId } from './watche
  *   synced     from commits, starting at `next` (which may be a future revision)
  *   queued     from history, in a later catch-up pass, once its stream is not full
  *   reading    from history, by the catch-up pass in flight
+ *   paused     none, until its stream's `HistoryPace` allows more history
  *   compacted  none: cancelled by compaction; keeps its ID until the client cancels it
  *   closed     none: the client cancelled it, or its stream is closed
  *
  *   new     -> synced | queued                 synced -> queued (stream full, store replaced)
- *   reading -> synced | queued | compacted     queued -> reading              any -> closed
+ *   queued  -> reading | paused                reading -> synced | queued | paused | compacted
+ *   paused  -> queued                          any -> closed
  */
-export type WatcherState = 'synced' | 'queued' | 'reading' | 'compacted' | 'closed';
+export type WatcherState = 'synced' | 'queued' | 'reading' | 'paused' | 'compacted' | 'closed';
 
 /** A watcher's stream, as seen by the code that delivers events. */
 export interface StreamPort {
@@ -29,6 +37,9 @@ export interface StreamPort {
   checkFull(): boolean;
   /** Its watchers in state `queued` or `reading`. */
   readonly unsynced: Set<Watcher>;
+  /** Its watchers in state `paused`. */
+  readonly paused: Set<Watcher>;
+  readonly pace: HistoryPace | undefined;
   /** Sends one or more events, in a response with `revision` in its header. */
   deliver(watcher: Watcher, revision: Revision, batch: EventBatch | EncodedEvents): void;
   readonly canCoalesce: boolean;
@@ -49,6 +60,10 @@ export class Watcher implements WatcherSpec {
   next: Revision;
   /** The revision from which etcd's Go client would resume it, or an earlier one. */
   resumeRevision: Revision = 0;
+  /** The store's revision at its creation. Events up to it are subject to a `HistoryPace`. */
+  createdAt: Revision = 0;
+  /** The key whose allowance it needs next, as far as that is known. */
+  awaitedKey: Uint8Array | undefined = undefined;
   /** The revisions of its last two responses; 0 if it has had fewer. */
   lastResponse: Revision = 0;
   previousResponse: Revision = 0;

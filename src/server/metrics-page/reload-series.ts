@@ -1,13 +1,13 @@
 /** The metrics of the settings that can change at run time: rate limits and reloads. */
-import type { RateLimiter } from '../../member/api/rate-limit/rate-limiter.ts';
+import type { Limits } from '../../member/api/limits/limits.ts';
 import { counterByLabel, gauge, type Series } from './series.ts';
 
-export function limitSeries(limits: RateLimiter): Series {
+export function limitSeries(limits: Limits): Series {
   return counterByLabel(
     'etcd_ts_limit_refusals_total',
     'Total number of requests that were rejected by each rate limit.',
     'limit',
-    () => limits.refusals,
+    () => Object.fromEntries(limits.status().map(({ rule, rejected }) => [rule.name, rejected])),
   );
 }
 

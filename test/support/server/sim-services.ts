@@ -3,8 +3,8 @@
 import type { ServiceTable } from '../../../src/grpc/index.ts';
 import { Callers } from '../../../src/member/api/callers.ts';
 import { ClientRequests } from '../../../src/member/api/client-requests.ts';
+import { Limits } from '../../../src/member/api/limits/limits.ts';
 import { OpenCalls } from '../../../src/member/api/open-calls.ts';
-import { RateLimiter } from '../../../src/member/api/rate-limit/rate-limiter.ts';
 import { Redirector } from '../../../src/member/api/redirect/redirector.ts';
 import {
   type ServiceOptions,
@@ -24,11 +24,11 @@ export const SERVICE_OPTIONS: ServiceOptions = {
 export function simServices(
   ports: Pick<ServicePorts, 'member' | 'scheduler' | 'random'> & Partial<ServicePorts>,
   overrides: Partial<ServiceOptions> = {},
-): { table: ServiceTable; limits: RateLimiter; redirector: Redirector } {
+): { table: ServiceTable; limits: Limits; redirector: Redirector } {
   const { member, scheduler, random, streams, calls = new OpenCalls() } = ports;
   const options = { ...SERVICE_OPTIONS, ...overrides };
   const callers = new Callers(options, member);
-  const limits = new RateLimiter({ member, scheduler, callers, logger: new RecordingLogger() });
+  const limits = new Limits({ member, scheduler, callers, logger: new RecordingLogger() });
   const redirector = new Redirector(member, calls);
   const own = { limits, redirector, passwords: PLAIN_PASSWORDS, requests: new ClientRequests() };
   return {

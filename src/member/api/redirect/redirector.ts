@@ -160,7 +160,7 @@ export class Redirector {
       this.#movedHosts.add(hostOf(peer));
       redirection.redirectedCalls++;
       return true;
-    }, failureOf(error.code));
+    }, failureOf('SERVER_REDIRECTED'));
   }
 
   #prepareMove(call: Call, elapsedMs: number): boolean {

@@ -7,14 +7,12 @@ import { assert } from '../../../base/assert.ts';
 import { EMPTY_BYTES } from '../../../base/bytes.ts';
 import type { RelayedMethod, RelayedTable, ServiceTable, UnaryCall } from '../../../grpc/index.ts';
 import { AuthRoleGetResponse, KVService, RangeRequest, ResponseHeader } from '../../../pb/index.ts';
-import type { Member } from '../../runtime/member.ts';
 import { Admission } from '../admission.ts';
-import type { AdmissionOptions } from '../admission-checks.ts';
-import type { Callers } from '../callers.ts';
+import { type AdmissionOptions, BUNDLE_CHECKS } from '../admission-checks.ts';
 import { UNVERIFIED_READ } from '../redirect/eligibility.ts';
 import { rpcFailure } from '../rpc-errors.ts';
 import { READS_CANCEL_REASONS } from '../watch-denial.ts';
-import { proposePuts } from './put-bundle.ts';
+import { type PutBundlePorts, proposePuts } from './put-bundle.ts';
 
 /**
  * Every metadata key that a handler or admission check reads. Only these cross the relay, and
@@ -64,10 +62,11 @@ export function unaryHandler(table: ServiceTable, path: string): UnaryHandler {
 export function withMainThreadMethods(
   table: ServiceTable,
   options: AdmissionOptions,
-  { member, callers }: { readonly member: Member; readonly callers: Callers },
+  ports: Omit<PutBundlePorts, 'admission'>,
 ): RelayedTable {
+  const { member, callers } = ports;
   const range = unaryHandler(table, RANGE_PATH);
-  const puts = { member, callers, admission: new Admission(PUT_PATH, options) };
+  const puts = { ...ports, admission: new Admission(PUT_PATH, options, BUNDLE_CHECKS) };
   const barrier: UnaryHandler = (call) =>
     member.linearizable({
       call: { redirect: 'bundle' },

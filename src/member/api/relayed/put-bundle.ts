@@ -23,12 +23,14 @@ import type { ServerErrorCode } from '../../cluster/server-error.ts';
 import type { Member } from '../../runtime/member.ts';
 import type { WriteCall } from '../../runtime/writes/write.ts';
 import type { Admission } from '../admission.ts';
-import type { Callers } from '../callers.ts';
+import { type Callers, clientOf } from '../callers.ts';
+import type { RateLimiter } from '../limits/rate-limiter.ts';
 import { rpcFailure } from '../rpc-errors.ts';
 
 export interface PutBundlePorts {
   readonly member: Member;
   readonly callers: Callers;
+  readonly rates: Pick<RateLimiter, 'admitsPut'>;
   /** The admission checks of the Put method. */
   readonly admission: Admission;
 }
@@ -69,10 +71,16 @@ class BundledCall implements WriteCall {
 const NOT_APPLIED: ReadonlySet<string> = new Set<ServerErrorCode>([
   'SERVER_WRITE_LOST',
   'SERVER_REDIRECTED',
+  'SERVER_OVER_QUOTA',
 ]);
 
-/** `lost`: the put is proven not to be applied, now or later. */
+/** `lost`: the put is proven not to be applied, now or later. So is one that exceeds a limit. */
 type PutResult = Revision | RpcFailure | 'lost';
+
+interface DecodedPut {
+  readonly request: PutRequest;
+  readonly bytes: number;
+}
 
 /** Fills its buffer from the end, so both encoders write their fields in reverse order. */
 const writer = new Writer();
@@ -98,28 +106,33 @@ export function proposePuts(call: UnaryCall, bytes: Uint8Array, ports: PutBundle
     const peers = reader.bytes();
     const requests = admitAll(call, reader, identity, ports);
     if (requests === undefined) call.reply(EMPTY_BYTES);
-    else proposeAll(call, { requests, peers }, identity, ports.member);
+    else proposeAll(call, { requests, peers }, identity, ports);
   });
 }
 
 /** Proposes the puts in order, and responds when the last of them has completed. */
 function proposeAll(
   call: UnaryCall,
-  { requests, peers }: { readonly requests: readonly PutRequest[]; readonly peers: Uint8Array },
+  { requests, peers }: { readonly requests: readonly DecodedPut[]; readonly peers: Uint8Array },
   identity: Identity,
-  member: Member,
+  { member, rates }: PutBundlePorts,
 ): void {
   const results = requests.map((): PutResult => 0);
+  const client = clientOf(call, identity);
   let left = requests.length;
-  requests.forEach((request, at) => {
+  const settle = (at: number, result: PutResult): void => {
+    results[at] = result;
+    if (--left === 0) call.reply(encodeResults(member.raft.term, results));
+  };
+  requests.forEach(({ request, bytes }, at) => {
+    if (!rates.admitsPut(client, request, bytes)) return settle(at, 'lost');
     const done = (outcome: Outcome<'put'>): void => {
       if (outcome.error === undefined)
-        results[at] = outcome.response.header?.revision ?? member.store.currentRevision;
-      else if (NOT_APPLIED.has(outcome.error.code)) results[at] = 'lost';
-      else results[at] = rpcFailure(outcome.error);
-      if (--left === 0) call.reply(encodeResults(member.raft.term, results));
+        settle(at, outcome.response.header?.revision ?? member.store.currentRevision);
+      else settle(at, NOT_APPLIED.has(outcome.error.code) ? 'lost' : rpcFailure(outcome.error));
     };
-    member.propose('put', request, done, { identity, call: new BundledCall(call, peers, at) });
+    const own = new BundledCall(call, peers, at);
+    member.propose('put', request, done, { identity, call: own, isBatched: true });
   });
 }
 
@@ -132,14 +145,14 @@ function admitAll(
   reader: Reader,
   identity: Identity,
   { member, admission }: PutBundlePorts,
-): PutRequest[] | undefined {
-  const requests: PutRequest[] = [];
+): DecodedPut[] | undefined {
+  const requests: DecodedPut[] = [];
   while (!reader.done) {
     const encoded = reader.bytes();
     if (!admission.admits(call, encoded, member.shared)) return undefined;
     const request = PutRequest.decode(encoded);
     if (keyDenial({ kind: 'put', request }, identity, member) !== undefined) return undefined;
-    requests.push(request);
+    requests.push({ request, bytes: encoded.length });
   }
   return requests;
 }

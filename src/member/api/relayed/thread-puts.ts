@@ -10,7 +10,7 @@ import { PutRequest, PutResponse } from '../../../pb/index.ts';
 import { SharedStatus } from '../../runtime/state/thread-mirror.ts';
 import { isCallOver } from '../../runtime/writes/write.ts';
 import { Admission } from '../admission.ts';
-import type { AdmissionOptions } from '../admission-checks.ts';
+import { type AdmissionOptions, BUNDLE_CHECKS } from '../admission-checks.ts';
 import { decoded } from '../decoded-request.ts';
 import { LocalUnaryCall } from '../local-call.ts';
 import { failureOf } from '../rpc-errors.ts';
@@ -59,7 +59,7 @@ export class ThreadPuts {
   constructor(options: AdmissionOptions, ports: ThreadPorts) {
     this.#ports = ports;
     this.#status = new SharedStatus(ports.member.status);
-    this.#admission = new Admission(PUT_PATH, options);
+    this.#admission = new Admission(PUT_PATH, options, BUNDLE_CHECKS);
     this.#forwardPut = unaryHandler(ports.main.table, PUT_PATH);
     this.#forwardBundle = unaryHandler(ports.main.table, MainThreadMethod.PUTS);
   }

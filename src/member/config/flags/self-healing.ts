@@ -94,7 +94,7 @@ export const SELF_HEALING_FLAGS = {
   'limits-file': ownFlag(
     text,
     '',
-    'Path to a YAML file of rate limits by user, certificate common name or key prefix. It is reloaded when it changes.',
+    'Path to a YAML file of quotas and rate limits by user, certificate common name or key prefix. It is reloaded when it changes.',
   ),
   'auto-reload': ownFlag(
     bool,

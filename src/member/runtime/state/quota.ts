@@ -26,7 +26,7 @@ export interface QuotaPorts {
     readonly size: { readonly totalBytes: number; readonly inUseBytes: number };
     readonly alarms: Pick<Alarms, 'has'>;
   };
-  /** See `Store.bytesAfterCompaction`. */
+  /** See `Compactor.bytesAfterCompaction`. */
   readonly bytesAfterCompaction: () => number | undefined;
   readonly writes: Pick<Writes, 'propose'>;
   readonly logger: Logger;

@@ -10,13 +10,14 @@ import type { MemberView } from '../member-view.ts';
 const FLAGS = [
   'hasClusterVersion',
   'hasLeader',
-  'hasRateLimits',
   'hasV2Auth',
   'isAuthEnabled',
   'isLearner',
   'isRedirecting',
   'isRepairing',
   'isStopped',
+  'limitsReads',
+  'limitsWrites',
 ] as const;
 
 type StatusFlags = Readonly<Record<(typeof FLAGS)[number], boolean>>;
@@ -100,7 +101,8 @@ const STOPPED: StatusFlags = { ...snapshotOf(0), isStopped: true };
  * for rows before {@link open}.
  */
 export class ThreadMirror implements MemberStatus {
-  hasRateLimits = false;
+  limitsReads = false;
+  limitsWrites = false;
   isStopped = false;
   readonly #member: MemberView;
   readonly #memory = new SharedArrayBuffer(16);
@@ -201,8 +203,9 @@ export class ThreadMirror implements MemberStatus {
   }
 
   /** Must be called when settings were loaded: rate limits, and with them the JWT keys. */
-  reloaded({ hasRateLimits }: Pick<StatusFlags, 'hasRateLimits'>): void {
-    this.hasRateLimits = hasRateLimits;
+  reloaded(rates: Pick<StatusFlags, 'limitsReads' | 'limitsWrites'>): void {
+    this.limitsReads = rates.limitsReads;
+    this.limitsWrites = rates.limitsWrites;
     this.#nextEpoch();
     this.changed();
   }

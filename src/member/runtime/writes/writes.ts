@@ -11,7 +11,7 @@ import { guarded } from '../../../base/guarded.ts';
 import type { LogIndex, MemberId, Term } from '../../../base/ids.ts';
 import type { Clock } from '../../../base/ports/clock.ts';
 import { runningMsSince } from '../../../base/running-time.ts';
-import type { ConfChange } from '../../../pb/index.ts';
+import type { ConfChange, PutRequest } from '../../../pb/index.ts';
 import type { Raft } from '../../../raft/index.ts';
 import { encodeEntryData } from '../../apply/entry-data.ts';
 import type { LoggedRequest, Outcome, RequestKind, RequestOf } from '../../apply/requests.ts';
@@ -57,7 +57,16 @@ export interface Requester {
   readonly isInternal?: boolean;
   /** What the server has added to a client's request, which that limit does not count either. */
   readonly addedBytes?: number;
+  /** Of an internal request, the puts that store a client's data. Only they are subject to prefix quotas. */
+  readonly clientPuts?: readonly PutRequest[];
+  /**
+   * It is one of several writes, or stands for several, that are submitted again one by one after
+   * SERVER_OVER_QUOTA. That error is then neither delayed nor counted.
+   */
+  readonly isBatched?: boolean;
 }
+
+export type Proposer = Pick<Writes, 'propose'>;
 
 export interface WritesOptions {
   readonly requestTimeoutMs: number;

@@ -1,6 +1,11 @@
 import { fromLatin1 } from '../../../../src/base/bytes.ts';
 import { type ResponseRoom, unlimitedRoom } from '../../../../src/mvcc/response-room.ts';
-import { BacklogMemory, WatchHub, type WatchStream } from '../../../../src/mvcc/watch/index.ts';
+import {
+  BacklogMemory,
+  type HistoryPace,
+  WatchHub,
+  type WatchStream,
+} from '../../../../src/mvcc/watch/index.ts';
 import { WatchCreateRequest, WatchRequest } from '../../../../src/pb/index.ts';
 import { FakeSink, type ResponseText } from './fake-sink.ts';
 import { FakeStore, type Write } from './fake-store.ts';
@@ -22,8 +27,8 @@ export class Client {
   readonly sink: FakeSink;
   readonly stream: WatchStream;
 
-  constructor(hub: WatchHub, capacity?: number) {
-    this.sink = new FakeSink(capacity);
+  constructor(hub: WatchHub, capacity?: number, pace?: HistoryPace) {
+    this.sink = Object.assign(new FakeSink(capacity), { pace });
     this.stream = hub.openStream(this.sink);
   }
 

@@ -64,7 +64,8 @@ function setUp() {
     isRepairing: false,
     isAuthEnabled: false,
     isStopped: false,
-    hasRateLimits: false,
+    limitsReads: false,
+    limitsWrites: false,
     hasV2Auth: false,
     hasSpaceFor: () => true,
   };
@@ -141,7 +142,7 @@ describe('admission', () => {
     const call = new FakeUnaryCall({ hasleader: 'true' });
     assert.equal(admission.admits(call, EMPTY_BYTES, status), true);
     for (const obstacle of [
-      { hasRateLimits: true },
+      { limitsWrites: true },
       { hasClusterVersion: false },
       { isRepairing: true },
       { isLearner: true },

@@ -40,6 +40,7 @@ function withThread(sim: SimMember) {
   const { table, requests } = new SimThreads(1, member, main, {
     time: scheduler,
     random,
+    limits,
     options,
   });
   const waitFor = (calls: FakeUnaryCall[]) => sim.until(() => calls.every(({ isOver }) => isOver));
@@ -157,7 +158,11 @@ describe('puts in a connection thread', () => {
     };
     const costly = { kind: 'unary', handler } as const;
     const services = new Map([...main, ['costly', costly]]);
-    const { table } = new SimThreads(1, sim.member, services, { time, random: sim.random });
+    const { table } = new SimThreads(1, sim.member, services, {
+      time,
+      random: sim.random,
+      limits: sim.limits,
+    });
     const get = (call: FakeUnaryCall): FakeUnaryCall => {
       const request = RangeRequest.encode(RangeRequest.create({ key: fromLatin1('a') }));
       unaryHandler(table, RANGE_PATH)(call, request);
@@ -201,12 +206,12 @@ describe('puts in a connection thread', () => {
     assert.equal(sim.member.store.currentRevision, 1);
   });
 
-  it('rate limits are enabled with a bundle in flight -> its puts are resent, applied once', async () => {
+  it('rate limits are enabled with a bundle in flight -> its puts stay bundled, applied once', async () => {
     const { sim, limits, table, waitFor, bundled } = await started();
     const rules = await readLimits(fromLatin1('limits: [{requests-per-second: 100}]'));
     const calls = [send(table, putOf('a')), send(table, putOf('b'))];
     limits.use(rules);
     await waitFor(calls);
-    assert.deepEqual([bundled(), sim.member.store.currentRevision], [0, 3]);
+    assert.deepEqual([bundled(), sim.member.store.currentRevision], [2, 3]);
   });
 });

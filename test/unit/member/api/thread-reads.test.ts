@@ -30,6 +30,7 @@ function comparingReader(
   options: Partial<ServiceOptions> = {},
 ) {
   const threads = new SimThreads(1, sim.member, services, {
+    limits: sim.limits,
     options,
     time: sim.scheduler,
     random: sim.random,

@@ -24,7 +24,7 @@ describe('limits file', () => {
     };
     for (const [given, amount] of Object.entries(amounts)) {
       const [rule] = await read(withLine(`requests-per-second: ${given}`));
-      assert.equal(rule?.rates[0]?.perSecond, amount, given);
+      assert.equal(rule?.perSecond.requests, amount, given);
     }
   });
 
@@ -81,6 +81,13 @@ describe('limits file', () => {
       [withLine('requests-per-second: -1'), /^line 3: .* must be a number above 0/],
       ['limits:\n– user: a\n', /^line 2: a list item must begin with a plain dash/],
       ['limits: [{user: a}]', /^line 1: limit 1 has no rate/],
+      [withLine('max-bytes: 1MB'), /^line 2: limit 1 has max-bytes, which needs a prefix/],
+      ['limits: [{user: "*", prefix: a, max-keys: 1}]', /counts the keys of all callers/],
+      ['limits: [{prefix: a, max-leases: 1}]', /max-leases, which limits callers and not keys/],
+      ['limits: [{prefix: a, max-keys: 1, applies-to: reads}]', /applies-to, which needs one of/],
+      [withLine('applies-to: read'), /^line 3: applies-to must be reads or writes/],
+      [withLine('mode: dry-run'), /^line 3: mode must be enforce or report/],
+      [withLine('max-watchers: 0'), /^line 3: max-watchers must be a number above 0/],
       ['limits: [&a {name: x, bytes-per-second: 1}, *a]', /two limits are named x/],
       ['limits: [&a {<<: *a}]', /alias without an anchor/],
       [`limits: [${'1,'.repeat(LIMIT_RULES_MAX + 1)}]`, /more than 1000 limits/],

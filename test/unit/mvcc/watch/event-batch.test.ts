@@ -32,6 +32,8 @@ function watcherOf(id: bigint, next: number, options: Partial<WatcherOptions> = 
     isFull: false,
     checkFull: () => false,
     unsynced: new Set<Watcher>(),
+    paused: new Set<Watcher>(),
+    pace: undefined,
     deliver() {},
     canCoalesce: false,
     readsEvents: false,

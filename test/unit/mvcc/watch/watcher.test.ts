@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Watcher, WatcherState } from '../../../../src/mvcc/watch/watcher.ts';
-import { type Client, WatchBench } from '../../../support/core/watch/watch-bench.ts';
+import { Client, WatchBench } from '../../../support/core/watch/watch-bench.ts';
 
 /** A synced watcher has two cases, depending on whether its start revision is in the future. A lagging watcher is queued on a full stream. */
 type Situation = Exclude<WatcherState, 'synced'> | 'live' | 'future' | 'lagging';
@@ -16,14 +16,16 @@ type StimulusName =
 
 class Scene {
   readonly bench: WatchBench = new WatchBench(undefined, 5);
-  readonly client: Client = this.bench.client();
+  readonly client: Client;
   readonly #watcher: Watcher;
 
   /**
    * A watcher of key `k` from `startRevision` on, on a sink that still has capacity after
    * `created`.
    */
-  constructor(startRevision: number) {
+  constructor(startRevision: number, allowance = Infinity) {
+    const pace = { isActive: true, allowance: () => allowance, charge() {}, paused() {} };
+    this.client = new Client(this.bench.hub, undefined, pace);
     this.client.create({ key: 'k', startRevision });
     const [watcher] = this.client.stream.watchers;
     assert.ok(watcher !== undefined);
@@ -61,6 +63,11 @@ const enter: Record<Situation, () => Promise<Scene>> = {
     const scene = new Scene(0);
     scene.fill();
     scene.bench.put('k', 'v');
+    return scene;
+  },
+  paused: async () => {
+    const scene = new Scene(2, 0);
+    await scene.bench.catchUp();
     return scene;
   },
   compacted: async () => {
@@ -148,6 +155,15 @@ const table: Record<Situation, Record<StimulusName, Situation>> = {
     'compaction and pass': 'lagging',
     cancel: 'closed',
     'store replaced': 'lagging',
+  },
+  paused: {
+    commit: 'paused',
+    'commit into a full sink': 'paused',
+    pass: 'paused',
+    drain: 'paused',
+    'compaction and pass': 'paused',
+    cancel: 'closed',
+    'store replaced': 'paused',
   },
   compacted: {
     commit: 'compacted',

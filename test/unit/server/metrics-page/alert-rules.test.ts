@@ -9,7 +9,7 @@ import type { Backups } from '../../../../src/features/backup/backups.ts';
 import { backupSeries } from '../../../../src/features/backup/wiring/backup-series.ts';
 import type { SelfHealing } from '../../../../src/features/self-healing/self-healing.ts';
 import { selfHealingSeries } from '../../../../src/features/self-healing/wiring/self-healing-series.ts';
-import type { RateLimiter } from '../../../../src/member/api/rate-limit/rate-limiter.ts';
+import type { Limits } from '../../../../src/member/api/limits/limits.ts';
 import { limitSeries, reloadSeries } from '../../../../src/server/metrics-page/reload-series.ts';
 import { OWN, SERVED } from '../../../support/metrics/expected-metrics.ts';
 import { ROOT } from '../../../support/project.ts';
@@ -30,7 +30,7 @@ const RULES = (parse(textOf('contrib/helm/etcd-ts/files/alerts.yaml')) as RuleFi
 const OPTIONAL = [
   ...backupSeries({} as Backups),
   ...selfHealingSeries({} as SelfHealing),
-  limitSeries({} as RateLimiter),
+  limitSeries({} as Limits),
   ...reloadSeries({ results: { applied: 0, failed: 0 }, waiting: [] }),
 ].map(({ name }) => name);
 

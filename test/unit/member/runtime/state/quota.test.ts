@@ -131,7 +131,7 @@ describe('quota: writes that outrun a compaction', () => {
     sim.crash('kill');
     await sim.start();
     // The resumed compaction leaves out the deleted keys too.
-    const remaining = sim.member.store.bytesAfterCompaction ?? 0;
+    const remaining = sim.member.store.compactor.bytesAfterCompaction ?? 0;
     assert.ok(remaining > LARGE.length && remaining < QUOTA, `${remaining} bytes`);
   });
 
@@ -146,7 +146,7 @@ describe('quota: writes that outrun a compaction', () => {
       const request = { revision: await written(sim, 'kept', 'v'), physical: true };
       const compaction = sim.unary('/etcdserverpb.KV/Compact', CompactionRequest, request);
       let estimate: number | undefined;
-      await sim.until(() => (estimate = store.bytesAfterCompaction) !== undefined);
+      await sim.until(() => (estimate = store.compactor.bytesAfterCompaction) !== undefined);
       await answered(sim, compaction, CompactionResponse);
       assert.equal(estimate, store.rowBytes);
     }

@@ -1,29 +1,30 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { utf8Bytes } from '../../../../src/base/utf8.ts';
-import {
-  DELAYED_REJECTIONS_MAX,
-  TOKEN_BUCKETS_MAX,
-} from '../../../../src/member/api/rate-limit/rate-limiter.ts';
-import { unaryHandler } from '../../../../src/member/api/relayed/main-thread-methods.ts';
-import { readLimits } from '../../../../src/member/config/limits-file.ts';
+import { utf8Bytes } from '../../../../../src/base/utf8.ts';
+import { ACCOUNTS_MAX } from '../../../../../src/member/api/limits/limit.ts';
+import { DELAYED_REJECTIONS_MAX } from '../../../../../src/member/api/limits/rejections.ts';
+import { unaryHandler } from '../../../../../src/member/api/relayed/main-thread-methods.ts';
+import { readLimits } from '../../../../../src/member/config/limits-file.ts';
 import {
   Compare,
   DeleteRangeRequest,
   KVService,
   LeaseService,
+  LockService,
   type MethodDescriptor,
+  PutRequest,
   RangeRequest,
   RequestOp,
   SortOrder,
   SortTarget,
   TxnRequest,
-} from '../../../../src/pb/index.ts';
-import { SimMember } from '../../../sim/sim-member.ts';
-import { usersMember } from '../../../support/core/auth/sim-users.ts';
-import { FakeBidiCall, FakeUnaryCall } from '../../../support/server/fake-calls.ts';
-import { written } from '../../../support/server/requests.ts';
-import { simServices } from '../../../support/server/sim-services.ts';
+} from '../../../../../src/pb/index.ts';
+import { SimMember } from '../../../../sim/sim-member.ts';
+import { usersMember } from '../../../../support/core/auth/sim-users.ts';
+import { FakeBidiCall, FakeUnaryCall } from '../../../../support/server/fake-calls.ts';
+import { written } from '../../../../support/server/requests.ts';
+import { rejections, usedOf, useRules } from '../../../../support/server/sim-limits.ts';
+import { simServices } from '../../../../support/server/sim-services.ts';
 
 const keys = (key: string, end = '') => ({
   key: utf8Bytes(key),
@@ -92,22 +93,22 @@ describe('rate limits', () => {
       [rejected.failure, watch.failure, revoke.failure?.code],
       [failure, failure, 'NotFound'],
     );
-    assert.deepEqual([served(1, keys('/a/1')), limits.refusals], [1, { r: 2 }]);
+    assert.deepEqual([served(1, keys('/a/1')), rejections(limits)], [1, [2]]);
   });
 
-  it('a prefix rule matches every request that overlaps the prefix, also in a nested txn', async () => {
+  it('a prefix rule matches every request that reaches its keys, also in a nested txn', async () => {
     const { send, served, limits } = await limitedBy('prefix: /a/, requests-per-second: 1');
     assert.equal(served(2, keys('/a/1')), 1);
-    for (const inside of [keys('/a/'), keys('\0', '\0'), keys('/', '/a/0'), keys('/a/z', '/b')])
+    for (const inside of [keys('/a/'), keys('\0', '\0'), keys('/', '/a/1'), keys('/a/9', '/b')])
       assert.equal(served(1, inside), 0);
-    for (const outside of [keys('/a'), keys('/a0'), keys('/', '/a/'), keys('/a0', '\0')])
+    for (const outside of [keys('/a'), keys('/a0'), keys('/', '/a/0'), keys('/a0', '\0')])
       assert.equal(served(1, outside), 1);
     const requestTxn = TxnRequest.create({
       compare: [Compare.create(keys('other'))],
       failure: [RequestOp.create({ requestRange: RangeRequest.create(keys('/a/1')) })],
     });
     send(KVService.methods.Txn, { success: [RequestOp.create({ requestTxn })] });
-    assert.deepEqual(limits.refusals, { r: 6 });
+    assert.deepEqual(rejections(limits), [6]);
   });
 
   it('a used-up prefix rule -> deletes and the permission checks of the proxy pass', async () => {
@@ -123,9 +124,9 @@ describe('rate limits', () => {
     send(KVService.methods.DeleteRange, keys('/a/', '/a0'));
     send(KVService.methods.Txn, { ...guarded, failure: read() });
     send(KVService.methods.Txn, { failure: read('/a0') });
-    assert.deepEqual(limits.refusals, { r: 0 });
+    assert.deepEqual(rejections(limits), [0]);
     send(KVService.methods.Txn, { ...guarded, failure: read('/a0') });
-    assert.deepEqual(limits.refusals, { r: 1 });
+    assert.deepEqual(rejections(limits), [1]);
   });
 
   it('root -> limited only by a rule that names it', async () => {
@@ -147,7 +148,7 @@ describe('rate limits', () => {
         const request = RangeRequest.encode(RangeRequest.create(keys('/a/1')));
         unaryHandler(table, KVService.methods.Range.path)(call, request);
       }
-      refusals.push(...Object.values(limits.refusals));
+      refusals.push(...rejections(limits));
     }
     assert.deepEqual(refusals, [0, 0, 0, 1, 1]);
   });
@@ -169,9 +170,78 @@ describe('rate limits', () => {
     }
   });
 
+  it('LIMIT-I4 a prefix rule is charged only for its own keys of a wider range', async () => {
+    const { sim, served, limits } = await limitedBy('bytes-per-second: 1');
+    await useRules(limits);
+    for (const key of ['/0', '/b/1', '/b/2']) await written(sim, key, 'v'.repeat(100));
+    const all = keys('/', '0');
+    for (const [range, rows] of [
+      [all, 2],
+      [{ ...all, limit: 21 }, 0],
+      [{ ...all, limit: 22 }, 1],
+      [{ ...all, limit: 1, sortOrder: SortOrder.DESCEND }, 1],
+      [{ ...all, countOnly: true }, 0],
+    ] as const) {
+      await useRules(
+        limits,
+        'prefix: /b/, bytes-per-second: 1k, range-keys-per-second: 1k, requests-per-second: 1k',
+      );
+      assert.equal(served(1, range), 1);
+      const used = Object.values(usedOf(limits)).map((rate) => Math.round(10 * rate));
+      assert.deepEqual(used, [Math.sign(rows), 131 * rows, rows], JSON.stringify(range));
+    }
+  });
+
+  it('applies-to limits reads or writes alone; a txn is what it does; locks count under their names', async () => {
+    const get = (end = '') =>
+      RequestOp.create({ requestRange: RangeRequest.create(keys('/a/1', end)) });
+    const write = RequestOp.create({ requestPut: PutRequest.create(keys('/a/1')) });
+    for (const [side, expected] of [
+      ['reads', [1, 0, 1, 0, 1, 0]],
+      ['writes', [0, 1, 0, 1, 1, 1]],
+    ] as const) {
+      const { sim, send, limits } = await limitedBy('bytes-per-second: 1');
+      const requests = [
+        () => send(KVService.methods.Range, keys('/a/1')),
+        () => send(KVService.methods.Put, keys('/a/1')),
+        () => send(KVService.methods.Txn, { success: [get()] }),
+        () => send(KVService.methods.Txn, { success: [write, get()] }),
+        () => send(KVService.methods.Txn, { success: [write, get('/a/2')] }),
+        () => send(LockService.methods.Lock, { name: utf8Bytes('/a') }),
+      ];
+      const rejected = [];
+      for (const [at, request] of requests.entries()) {
+        const rule = `{name: r${at}, prefix: /a/, requests-per-second: 1, applies-to: ${side}}`;
+        limits.use(await readLimits(utf8Bytes(`limits: [${rule}]`)));
+        request();
+        request();
+        rejected.push(...rejections(limits));
+      }
+      assert.deepEqual([rejected, sim.member.shared.limitsReads], [expected, side === 'reads']);
+    }
+  });
+
+  it('the ranges of a txn that writes are charged', async () => {
+    const { sim, send, served } = await limitedBy('bytes-per-second: 5kB');
+    const list = RequestOp.create({ requestRange: RangeRequest.create(keys('/a/', '/a0')) });
+    const write = RequestOp.create({ requestPut: PutRequest.create(keys('k')) });
+    const call = send(KVService.methods.Txn, { success: [write, list] });
+    await sim.until(() => call.isOver);
+    assert.equal(served(1, keys('k')), 0);
+  });
+
+  it('LIMIT-I3 mode: report counts what the rate would reject', async () => {
+    const { served, limits } = await limitedBy('requests-per-second: 5, mode: report');
+    assert.equal(served(20, keys('k')), 20);
+    assert.deepEqual(
+      limits.status().map(({ rejected, reported }) => [rejected, reported]),
+      [[0, 15]],
+    );
+  });
+
   it('the numbers of token buckets and of delayed rejections are bounded', async () => {
     const { sim, send, served } = await limitedBy('common-name: "*", requests-per-second: 1');
-    for (let at = 0; at <= TOKEN_BUCKETS_MAX; at++) served(1, keys('none'), String(at));
+    for (let at = 0; at <= ACCOUNTS_MAX; at++) served(1, keys('none'), String(at));
     assert.equal(served(DELAYED_REJECTIONS_MAX, keys('none'), '0'), 1);
     const [delayed, beyond] = [0, 1].map(() => send(KVService.methods.Range, keys('none'), '0'));
     await sim.until(() => beyond?.isOver === true);
