@@ -77,6 +77,8 @@ describe('a member that has lost its disk', { skip: liveSkipReason('etcd') }, ()
       await members[1]?.untilServing();
       const [command, ...args] = ownCommand('etcd-ts');
       const flags = [
+        // As in etcd, only a named member advertises the default route's address in its own cluster.
+        '--name=m0',
         `--data-dir=${first.dataDir}`,
         onTheNetwork(first),
         `--listen-client-urls=http://${first.endpoint}`,
