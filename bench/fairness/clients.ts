@@ -1,15 +1,19 @@
 import { Session } from '../../src/server/client/session.ts';
 
-const CLIENTS = 10;
-export const VALUE = new Uint8Array(256);
+/** Each team has a user, a role and the prefix `/NAME/`. Its password is its name. */
+export const OFFENDER = 'noisy';
+export const QUIET_TEAMS = ['red', 'blue'];
 
 /** `endpoints` are separated by commas. */
-export function clientsOf(endpoints: string): Session[] {
-  const options = {
+export function clientOf(endpoints: string, name: string): Session {
+  return new Session({
     endpoints: endpoints.split(','),
-    user: undefined,
+    user: { name, password: name },
     dialTimeoutMs: 5000,
     timeoutMs: 30_000,
-  };
-  return Array.from({ length: CLIENTS }, () => new Session(options));
+  });
+}
+
+export function keysOf(team: string): { key: Buffer; rangeEnd: Buffer } {
+  return { key: Buffer.from(`/${team}/`), rangeEnd: Buffer.from(`/${team}0`) };
 }

@@ -1,89 +1,149 @@
-/** `npm run bench -- fairness`: the delays of ten quiet clients, alone and beside ten noisy ones, without limits and with. */
-
+/**
+ * `npm run bench -- fairness`: three teams share three members. Measures the calls of two quiet teams,
+ * alone and while the third misbehaves, in alternating turns. Each offence gets new clusters.
+ */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { rmSync, writeFileSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { KVService } from '../../src/pb/index.ts';
+import {
+  AuthService,
+  KVService,
+  MaintenanceService,
+  Permission,
+  PermissionType,
+} from '../../src/pb/index.ts';
 import type { Session } from '../../src/server/client/session.ts';
 import { temporaryFolder } from '../../test/support/processes.ts';
-import { clientsOf, VALUE } from '../fairness/clients.ts';
-import { parseSuiteOptions } from '../run/chosen.ts';
+import { clientOf, keysOf, OFFENDER, QUIET_TEAMS } from '../fairness/clients.ts';
+import { OFFENCES, type Offence, STORED } from '../fairness/offences.ts';
+import { chosen, parseSuiteOptions, positive } from '../run/chosen.ts';
 import { launchCluster } from '../run/launch-cluster.ts';
 import { percentile } from '../statistics.ts';
 
 const { Put, Range } = KVService.methods;
-const NOISY_CLIENTS = fileURLToPath(new URL('../fairness/noisy-clients.js', import.meta.url));
+const OFFENDER_PROGRAM = fileURLToPath(new URL('../fairness/offender.js', import.meta.url));
+const CLIENTS_PER_TEAM = 5;
 const QUIET_PAUSE_MS = 20;
-const PHASE_MS = 6000;
-const ROUNDS = 3;
-const LIMITS = 'limits: [{prefix: /noisy/, requests-per-second: 100, range-keys-per-second: 5000}]';
+const TURN_MS = 4000;
+const VALUE = new Uint8Array(256);
+/** Small, so that the offender can fill it within the run. */
+const BACKEND_QUOTA = `--quota-backend-bytes=${128 * 2 ** 20}`;
+const TEAMS = [OFFENDER, ...QUIET_TEAMS];
+const LIMITS = [
+  ...TEAMS.map((name) => ({ name, prefix: `/${name}/`, 'max-bytes': '20MiB' })),
+  {
+    name: 'each user',
+    user: '*',
+    'requests-per-second': 300,
+    'bytes-per-second': '1MiB',
+    'logins-per-second': 10,
+    'max-watchers': 1000,
+    'max-leases': 1000,
+  },
+];
 
-/** Puts and reads of one key; resolves to their delays. */
-async function work(client: Session, number: number): Promise<number[]> {
-  const key = Buffer.from(`/quiet/${number}`);
-  const delays: number[] = [];
-  for (const endMs = performance.now() + PHASE_MS; performance.now() < endMs;) {
-    await pause(2 * QUIET_PAUSE_MS * Math.random());
-    const sinceMs = performance.now();
-    await (delays.length % 2 === 0
-      ? client.call(Put, { key, value: VALUE })
-      : client.call(Range, { key }));
-    delays.push(performance.now() - sinceMs);
-  }
-  return delays;
+const OPTIONS = {
+  servers: { type: 'string', default: 'etcd,etcd-ts' },
+  offences: { type: 'string', default: Object.keys(OFFENCES).join() },
+  rounds: { type: 'string', default: '3' },
+} as const;
+
+interface Calls {
+  readonly delaysMs: number[];
+  failed: number;
 }
 
-async function compare(endpoints: string, file: string): Promise<void> {
-  const clients = clientsOf(endpoints);
-  const fill = async (client: Session): Promise<void> => {
-    for (let at = 0; at < 1000; at++)
-      await client.call(Put, { key: Buffer.from(`/noisy/${at}`), value: VALUE });
-  };
-  const delays = { alone: [] as number[], 'no limits': [] as number[], limits: [] as number[] };
-  const measure = async (phase: keyof typeof delays): Promise<void> => {
-    writeFileSync(file, phase === 'no limits' ? 'limits: []' : LIMITS);
-    await pause(3000);
-    delays[phase].push(...(await Promise.all(clients.map(work))).flat());
-  };
-  await Promise.all(clients.map(fill));
-  await Promise.all(clients.map(work));
-  for (let round = 0; round < ROUNDS; round++) {
-    // Real ones have machines of their own: here they get the CPU that is left.
-    const noise = spawn('nice', ['-19', process.execPath, NOISY_CLIENTS, endpoints], {
-      stdio: 'inherit',
-    });
-    await once(noise, 'spawn');
-    await measure('no limits');
-    await measure('limits');
-    noise.kill();
-    await measure('alone');
+/** Puts and gets of one key, for one turn. */
+async function work(client: Session, number: number, calls: Calls): Promise<void> {
+  const key = Buffer.from(`/${client.options.user?.name}/${number}`);
+  const endMs = performance.now() + TURN_MS;
+  for (let isPut = true; performance.now() < endMs; isPut = !isPut) {
+    await pause(2 * QUIET_PAUSE_MS * Math.random());
+    const sinceMs = performance.now();
+    const call = isPut ? client.call(Put, { key, value: VALUE }) : client.call(Range, { key });
+    await call.catch(() => calls.failed++);
+    calls.delaysMs.push(performance.now() - sinceMs);
   }
-  const at = (all: number[], share: number): number =>
-    percentile(Float64Array.from(all).sort(), share);
-  for (const [phase, all] of Object.entries(delays)) {
-    const ratio = (at(all, 0.99) / at(delays.alone, 0.99)).toFixed(2);
-    console.log(
-      `${phase.padEnd(10)} p50 ${at(all, 0.5).toFixed(1)} ms, p99 ${at(all, 0.99).toFixed(1)} ms: ${ratio}`,
+}
+
+async function onboard(root: Session): Promise<void> {
+  const auth = AuthService.methods;
+  for (let at = 0; at < STORED.keys; at++)
+    await root.call(Put, { key: Buffer.from(`/${OFFENDER}/${at}`), value: STORED.value });
+  for (const name of ['root', ...TEAMS]) {
+    const perm = Permission.create({ permType: PermissionType.READWRITE, ...keysOf(name) });
+    await root.call(auth.UserAdd, { name, password: name });
+    await root.call(auth.RoleAdd, { name });
+    await root.call(auth.RoleGrantPermission, { name, perm });
+    await root.call(auth.UserGrantRole, { user: name, role: name });
+  }
+  await root.call(auth.AuthEnable, {});
+}
+
+async function measure(endpoints: string, offence: Offence, rounds: number) {
+  const clients = QUIET_TEAMS.flatMap((team) =>
+    Array.from({ length: CLIENTS_PER_TEAM }, () => clientOf(endpoints, team)),
+  );
+  const none = (): Calls => ({ delaysMs: [], failed: 0 });
+  const turn = (calls: Calls) => Promise.all(clients.map((one, at) => work(one, at, calls)));
+  const [alone, beside] = [none(), none()];
+  await turn(none());
+  for (let round = 0; round < rounds; round++) {
+    await turn(alone);
+    // A real one has machines of its own: here it gets the CPU that is left.
+    const offender = spawn(
+      'nice',
+      ['-19', process.execPath, OFFENDER_PROGRAM, endpoints, offence],
+      {
+        stdio: ['ignore', 'pipe', 'inherit'],
+      },
     );
+    await once(offender.stdout, 'data');
+    await turn(beside);
+    offender.kill();
+    await pause(1000);
   }
   for (const client of clients) client.close();
+  const p99 = ({ delaysMs }: Calls): number => percentile(Float64Array.from(delaysMs).sort(), 0.99);
+  return {
+    'p99 alone, ms': p99(alone).toFixed(1),
+    'p99 beside, ms': p99(beside).toFixed(1),
+    ratio: (p99(beside) / p99(alone)).toFixed(2),
+    'failed calls': alone.failed + beside.failed,
+  };
+}
+
+async function measureServer(server: string, limitsFile: string, offence: Offence, rounds: number) {
+  const flags = [BACKEND_QUOTA, ...(server === 'etcd' ? [] : [`--limits-file=${limitsFile}`])];
+  const cluster = await launchCluster(server, { members: 3, flags });
+  const [before, root] = [clientOf(cluster.endpoints, 'root'), clientOf(cluster.endpoints, 'root')];
+  try {
+    await onboard(before);
+    const figures = await measure(cluster.endpoints, offence, rounds);
+    const { alarms } = await root.call(MaintenanceService.methods.Alarm, {});
+    return { offence, server, ...figures, alarms: alarms.length };
+  } finally {
+    for (const client of [before, root]) client.close();
+    await cluster.dispose();
+  }
 }
 
 export async function run(args: readonly string[]): Promise<void> {
-  parseSuiteOptions(args, {});
+  const values = parseSuiteOptions(args, OPTIONS);
+  const offences = chosen(values.offences, Object.keys(OFFENCES) as Offence[]);
+  const rounds = positive(values.rounds);
   const folder = temporaryFolder();
   const file = `${folder}/limits.yml`;
-  writeFileSync(file, 'limits: []');
-  const cluster = await launchCluster('etcd-ts', {
-    members: 3,
-    flags: [`--limits-file=${file}`],
-  });
+  writeFileSync(file, JSON.stringify({ limits: LIMITS }));
+  const rows = [];
   try {
-    await compare(cluster.endpoints, file);
+    for (const offence of offences)
+      for (const server of values.servers.split(','))
+        rows.push(await measureServer(server, file, offence, rounds));
   } finally {
-    await cluster.dispose();
+    console.table(rows);
     rmSync(folder, { recursive: true });
   }
 }
