@@ -91,8 +91,9 @@ export interface StreamCall extends Call {
 /** A server-streaming call: one request, and a stream of responses. */
 export interface ServerStreamCall extends StreamCall {
   /**
-   * Like `send`, for one message in chunks, which are not concatenated. The chunks may be reused
-   * once another SEND_BUFFER_BYTES_MAX have been sent and the call is writable again.
+   * Like `send`, for one message in chunks, which are not concatenated. Response pages among them
+   * then belong to the call. Other chunks may be reused once another SEND_BUFFER_BYTES_MAX have been
+   * sent and the call is writable again.
    */
   sendChunks(chunks: readonly Uint8Array[]): boolean;
 }

@@ -228,15 +228,18 @@ export abstract class ServedCall implements Call, Expiring, EndedCall {
   }
 
   protected sendMessageChunks(chunks: readonly Uint8Array[]): boolean {
-    const { stream, format } = this.#request;
+    const { format } = this.#request;
     const bytes = lengthOf(chunks);
     if (format.isGzip && bytes <= GZIP_BYTES_MAX) return this.sendMessage(concatBytes(chunks));
     this.#beginMessage(bytes);
-    // The messages of a stream may be shared with other streams.
-    const onSent = this.kind === 'unary' ? this.scope.server.ended.releasePage : undefined;
-    const isWritable = stream.sendChunks([messagePrefix(0, bytes), ...chunks], onSent);
-    this.#isBlocked = !isWritable;
-    return isWritable;
+    this.#isBlocked = !this.#sendPages([messagePrefix(0, bytes), ...chunks]);
+    return !this.#isBlocked;
+  }
+
+  #sendPages(chunks: readonly Uint8Array[]): boolean {
+    // The messages of a watch may be shared with other streams.
+    const onSent = this.kind === 'bidi' ? undefined : this.scope.server.ended.releasePage;
+    return this.#request.stream.sendChunks(chunks, onSent);
   }
 
   protected sendMessageBatch(batch: MessageBatch): boolean {

@@ -20,7 +20,7 @@ export { RangeBudget } from './range/range-budget.ts';
 export { keysToFetch } from './range/range-order.ts';
 export type { RangePart } from './range/range-query.ts';
 export type { RangeResult } from './range/range-reader.ts';
-export { type EncodedRangeResponse, encodeGetResponse } from './range/range-response.ts';
+export { EncodedRangeResponse, encodeGetResponse } from './range/range-response.ts';
 export { RowPages } from './range/row-pages.ts';
 export type { ResponseRoom } from './response-room.ts';
 export { decodeRow } from './restore.ts';

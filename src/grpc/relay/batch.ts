@@ -8,10 +8,10 @@
  *
  * - to the main thread: [CALLER] [TIMEOUT] OPEN, then any of MESSAGE, HALF_CLOSE, CREDIT, PART and
  *   CANCEL;
- * - from the main thread: any of USER, READS, CHANGED, MESSAGE, SHARED, AGAIN, PART and CREDIT, then
- *   exactly one of REPLY, FAIL and END.
+ * - from the main thread: any of USER, READS, CHANGED, MESSAGE, SHARED, AGAIN, CHUNKS, PART and CREDIT,
+ *   then exactly one of REPLY, FAIL and END.
  *
- * A long response is not copied into a record. Its chunks are _attached_ to the batch of its REPLY, and
+ * A long response is not copied into a record. Its chunks are _attached_ to the batch of its record, and
  * to batches without records directly before that one. Their buffers are transferred.
  *
  * Streams have credit-based flow control in each direction, like HTTP/2. It is counted in *weight*:
@@ -73,22 +73,24 @@ export const Relayed = {
    * main thread, the record has no body, and requests the next part.
    */
   PART: 12,
+  /** From the main thread: the attached chunks are one message of a server stream. */
+  CHUNKS: 13,
   /**
    * From the main thread; completes the call. With argument 0, the body is the response. With
    * {@link ATTACHED}, the response consists of the attached chunks.
    */
-  REPLY: 13,
+  REPLY: 14,
   /** From the main thread; completes the call. Body: the gRPC status code and message, as JSON. */
-  FAIL: 14,
+  FAIL: 15,
   /**
    * From the main thread. Completes a stream, or a response sent in PARTs, with status OK, or
    * acknowledges CANCEL.
    */
-  END: 15,
+  END: 16,
 } as const;
 export type RelayedKind = (typeof Relayed)[keyof typeof Relayed];
 
-/** An argument of REPLY. */
+/** The argument of a record whose body is in the attached chunks. */
 export const ATTACHED = 1;
 
 /** Per-stream flow-control window for the client's messages to the main thread. */
@@ -104,6 +106,8 @@ export const CREDIT_SHARE: number = 1 / 4;
 export const MESSAGE_WEIGHT = 32;
 
 const HEAD_WORDS = 4;
+/** More attached bytes than this are posted over several event loop turns. */
+const ATTACHED_TURN_BYTES_MAX = 4 * 1024 * 1024;
 /** Capacity of a batch, 64 KiB. A larger record is posted as a batch of its own. */
 const BATCH_WORDS = 16_384;
 
@@ -158,17 +162,18 @@ export class BatchWriter {
     this.#queue.add(singleRecord([kind, id, 0], body));
   }
 
-  /** Posts a REPLY now, with `response` attached. The caller must not read `response` again. */
-  attachReply(id: number, response: Chunks): void {
-    const chunks = [...movableChunks(response)];
-    this.write(Relayed.REPLY, id, ATTACHED);
+  /**
+   * Posts a record with `body` attached, which the caller must not read again. A very long one takes
+   * several turns, and later records wait for it.
+   */
+  attach(kind: RelayedKind, id: number, body: Chunks): void {
+    if (lengthOf(body) > ATTACHED_TURN_BYTES_MAX) {
+      this.flush();
+      return this.#queue.add(attachedRecord(kind, id, body));
+    }
+    const chunks = [...movableChunks(body)];
+    this.write(kind, id, ATTACHED);
     this.flush(chunks);
-  }
-
-  /** As {@link attachReply}, but over several turns. Later records wait for this one. */
-  attachReplyInSlices(id: number, response: Chunks): void {
-    this.flush();
-    this.#queue.add(attachedReply(id, response));
   }
 
   /** Posts a copy of the buffered records now. */
@@ -231,10 +236,10 @@ function* copyBody(body: Chunks, batch: Uint8Array): Steps<Posting> {
   return [batch];
 }
 
-function* attachedReply(id: number, response: Chunks): PostingSteps {
+function* attachedRecord(kind: RelayedKind, id: number, body: Chunks): PostingSteps {
   let chunks: Uint8Array[] = [];
   let bytes = 0;
-  for (const chunk of movableChunks(response)) {
+  for (const chunk of movableChunks(body)) {
     if (bytes >= STEP_BYTES) {
       yield [new Uint8Array(0), chunks];
       [chunks, bytes] = [[], 0];
@@ -242,7 +247,7 @@ function* attachedReply(id: number, response: Chunks): PostingSteps {
     chunks.push(chunk);
     bytes += chunk.length;
   }
-  return [new Uint8Array(Int32Array.of(Relayed.REPLY, id, ATTACHED, 0).buffer), chunks];
+  return [new Uint8Array(Int32Array.of(kind, id, ATTACHED, 0).buffer), chunks];
 }
 
 function wordsFor(bodyBytes: number): number {

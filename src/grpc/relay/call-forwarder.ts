@@ -1,13 +1,14 @@
 /** The connection thread's side of a relay; `batch.ts` describes the protocol. */
 import { assert, defined } from '../../base/assert.ts';
 import { EMPTY_BYTES, readU32Be } from '../../base/bytes.ts';
-import type { Chunks } from '../../base/chunks.ts';
+import { type Chunks, lengthOf } from '../../base/chunks.ts';
 import { fromJsonBytes } from '../../base/json-bytes.ts';
 import { responsePages } from '../../base/response-pages.ts';
 import { utf8Text } from '../../base/utf8.ts';
 import type {
   BidiCall,
   Call,
+  ServerStreamCall,
   ServiceMethod,
   ServiceTable,
   StreamCall,
@@ -100,7 +101,7 @@ export class CallForwarder {
   readonly #calls: (Forwarded | undefined)[] = [];
   readonly #freeIds: number[] = [];
   #weight = 0;
-  /** The chunks that have arrived for the next REPLY with `ATTACHED`. */
+  /** The chunks that have arrived for the next record with `ATTACHED`. */
   readonly #attached: Uint8Array[] = [];
   /** The message of the last MESSAGE or SHARED record, which AGAIN repeats. */
   #lastMessage = EMPTY_BYTES;
@@ -213,6 +214,8 @@ export class CallForwarder {
         return this.#sendNew(forwarded, this.#shared.take(readU32Be(body, 0)), argument);
       case Relayed.AGAIN:
         return this.#send(forwarded);
+      case Relayed.CHUNKS:
+        return this.#sendChunks(forwarded, this.#attached.splice(0));
       case Relayed.PART:
         return this.#sendPart(forwarded, body);
       case Relayed.CREDIT:
@@ -248,12 +251,22 @@ export class CallForwarder {
     this.#send(forwarded);
   }
 
-  /** Sends `#lastMessage` to the client. Withholds credit while the client applies backpressure. */
+  #sendChunks(forwarded: Forwarded, chunks: Chunks): void {
+    forwarded.creditOwed += MESSAGE_WEIGHT + lengthOf(chunks);
+    this.#afterSend(forwarded, (forwarded.call as ServerStreamCall).sendChunks(chunks));
+  }
+
+  /** Sends `#lastMessage` to the client. */
   #send(forwarded: Forwarded): void {
     forwarded.creditOwed += MESSAGE_WEIGHT + this.#lastMessage.length;
     const call = forwarded.call as Required<StreamCall>;
     const batch = this.#lastBatch;
     const isWritable = batch === undefined ? call.send(this.#lastMessage) : call.sendMany(batch);
+    this.#afterSend(forwarded, isWritable);
+  }
+
+  /** Withholds credit while the client applies backpressure. */
+  #afterSend(forwarded: Forwarded, isWritable: boolean): void {
     if (isWritable) return this.#credit(forwarded);
     if (forwarded.isBlocked) return;
     forwarded.isBlocked = true;

@@ -1,4 +1,4 @@
-/** Prepares a long unary response for its transfer to a connection thread. */
+/** Prepares a long response for its transfer to a connection thread. */
 import { ChunkCutter, type Chunks, lengthOf } from '../../base/chunks.ts';
 import { PAGE_BYTES, PAGE_FILL_MIN, responsePages } from '../../base/response-pages.ts';
 

@@ -19,14 +19,17 @@ import {
   REQUEST_WINDOW_BYTES,
   RESPONSE_WINDOW_BYTES,
   Relayed,
+  type RelayedKind,
 } from './batch.ts';
 import type { RelayedCaller } from './caller-slots.ts';
 import type { SharedMessages } from './shared-messages.ts';
 
 /** A shorter response is copied into its batch, which costs less than to transfer and return a page. */
 export const ATTACHED_BYTES_MIN: number = 2 * PAGE_BYTES;
-/** A chunked response larger than this is posted over several event loop turns. */
-const REPLY_BYTES_MAX = 4 * 1024 * 1024;
+
+function isWorthAttaching(body: Chunks): boolean {
+  return lengthOf(body) >= ATTACHED_BYTES_MIN;
+}
 
 /** Scratch space for the body of a SHARED record; `BatchWriter.write` copies it. */
 const offsetBytes = new Uint8Array(4);
@@ -145,17 +148,15 @@ export class RelayedCall implements UnaryCall {
   reply(response: MaybeChunked): void {
     if (!this.isOpen) return;
     if (response instanceof Uint8Array) this.scope.out.write(Relayed.REPLY, this.id, 0, response);
-    else this.#replyInChunks(response);
+    else if (isWorthAttaching(response)) this.scope.out.attach(Relayed.REPLY, this.id, response);
+    else this.writeCopy(Relayed.REPLY, response);
     this.#close();
   }
 
-  #replyInChunks(response: Chunks): void {
-    const { out } = this.scope;
-    const bytes = lengthOf(response);
-    if (bytes > REPLY_BYTES_MAX) return out.attachReplyInSlices(this.id, response);
-    if (bytes >= ATTACHED_BYTES_MIN) return out.attachReply(this.id, response);
-    out.writeChunks(Relayed.REPLY, this.id, 0, response);
-    for (const chunk of response) responsePages.release(chunk);
+  /** Copies `body` into a record, and frees its pages. */
+  protected writeCopy(kind: RelayedKind, body: Chunks): void {
+    this.scope.out.writeChunks(kind, this.id, 0, body);
+    for (const chunk of body) responsePages.release(chunk);
   }
 
   sendPart(part: Uint8Array): Promise<boolean> {
@@ -270,11 +271,12 @@ export class RelayedStream extends RelayedCall implements BidiCall, ServerStream
 
   sendChunks(chunks: readonly Uint8Array[]): boolean {
     if (!this.isOpen) return true;
-    this.scope.out.writeChunks(Relayed.MESSAGE, this.id, 0, chunks);
-    // This record replaces the connection thread's last message, so AGAIN cannot repeat the old
-    // one.
+    const bytes = lengthOf(chunks);
+    if (isWorthAttaching(chunks)) this.scope.out.attach(Relayed.CHUNKS, this.id, chunks);
+    else this.writeCopy(Relayed.MESSAGE, chunks);
+    // MESSAGE replaces the connection thread's last message, so AGAIN cannot repeat the old one.
     this.scope.lastMessage = undefined;
-    return this.#consumeWindow(lengthOf(chunks));
+    return this.#consumeWindow(bytes);
   }
 
   onDrain(listener: () => void): void {

@@ -7,23 +7,22 @@
  * read whole, like a Range, and only sent in chunks.
  */
 import type { Identity } from '../../auth/index.ts';
-import { defined } from '../../base/assert.ts';
+import { assert, defined } from '../../base/assert.ts';
 import { keySuccessor } from '../../base/bytes.ts';
+import { type Chunks, lengthOf } from '../../base/chunks.ts';
 import type { Revision } from '../../base/ids.ts';
+import { isInMemory } from '../../base/spool.ts';
 import { RpcError, type ServerStreamCall } from '../../grpc/index.ts';
 import {
   type Caller,
   checkRangeStreamRequest,
+  delimited,
+  EncodedRangeResponse,
   MvccError,
   type RangePart,
+  RowPages,
 } from '../../mvcc/index.ts';
-import {
-  KeyValue,
-  RangeRequest,
-  type RangeResponse,
-  RangeStreamResponse,
-  SortTarget,
-} from '../../pb/index.ts';
+import { RangeRequest, type RangeResponse, SortTarget } from '../../pb/index.ts';
 import { keyDenial } from '../apply/key-permissions.ts';
 import { fullHeader, type MemberView } from '../runtime/member-view.ts';
 import type { Callers } from './callers.ts';
@@ -34,6 +33,8 @@ import { rpcFailure, unexpectedFailure } from './rpc-errors.ts';
 
 /** Rows in the first chunk, as in etcd. Later chunks grow towards `chunkBytes`. */
 const FIRST_CHUNK_ROWS = 10;
+/** Tag of `RangeStreamResponse.range_response`. */
+const RANGE_RESPONSE_TAG = 0x0a;
 
 export function rangeStreamMethod(
   { maxRequestBytes }: { readonly maxRequestBytes: number },
@@ -73,8 +74,8 @@ async function send(call: ServerStreamCall, chunks: RangeChunks): Promise<void> 
   await chunks.begin();
   while (!chunks.isDone && !call.cancelled) {
     const chunk = await chunks.next();
-    call.charge?.(chunk.length);
-    await sender.send([chunk]);
+    call.charge?.(lengthOf(chunk));
+    await sender.send(chunk);
   }
   call.end();
 }
@@ -114,8 +115,9 @@ class RangeChunks {
     const { limit, countOnly, revision } = this.#request;
     this.#checkAccess();
     const isSorted = this.#request.sortTarget !== SortTarget.KEY && !countOnly;
-    const { header, count, kvs } = await this.#read({ ...this.#request, countOnly: !isSorted });
-    if (isSorted) this.#sorted = kvs;
+    const response = await this.#read({ ...this.#request, countOnly: !isSorted });
+    const { header, count } = response;
+    if (isSorted) this.#sorted = response.kvs;
     this.#startRevision = defined(header, 'a range response must have a header').revision;
     this.#rest = { ...this.#request, revision: revision > 0 ? revision : this.#startRevision };
     this.#count = count;
@@ -125,29 +127,32 @@ class RangeChunks {
   }
 
   /** Reads and encodes the next chunk. */
-  async next(): Promise<Uint8Array> {
-    const kvs = this.#rowsLeft === 0 ? [] : await this.#readRows();
-    this.#rowsLeft -= kvs.length;
+  async next(): Promise<Chunks> {
+    const rows = this.#rowsLeft === 0 ? new RowPages() : await this.#readRows();
+    this.#rowsLeft -= rows.length;
     this.isDone = this.#rowsLeft === 0;
     if (this.isDone) {
       const header = fullHeader(this.#source.member, this.#startRevision);
-      return encodeChunk({ header, kvs, more: this.#hasMore, count: this.#count });
+      return encodeChunk(rows, { header, more: this.#hasMore, count: this.#count });
     }
-    const chunk = encodeChunk({ header: undefined, kvs, more: false, count: 0 });
-    this.#rowsMax = nextChunkRows(kvs.length, chunk.length / this.#source.chunkBytes);
-    this.#rest.key = keySuccessor(KeyValue.decode(defined(kvs.at(-1), HAS_ROWS)).key);
+    const chunk = encodeChunk(rows, { header: undefined, more: false, count: 0 });
+    this.#rowsMax = nextChunkRows(rows.length, lengthOf(chunk) / this.#source.chunkBytes);
     return chunk;
   }
 
-  async #readRows(): Promise<Uint8Array[]> {
+  async #readRows(): Promise<RowPages> {
     const rowsMax = Math.min(this.#rowsMax, this.#rowsLeft);
     const part = { rowsMax, bytesMax: this.#source.chunkBytes };
-    if (this.#sorted === undefined) return (await this.#read(this.#rest, part)).kvs;
-    this.#checkAccess();
-    return takePart(this.#sorted, part);
+    if (this.#sorted !== undefined) {
+      this.#checkAccess();
+      return takePart(this.#sorted, part);
+    }
+    const { rows, lastKey } = await this.#read(this.#rest, part);
+    this.#rest.key = keySuccessor(defined(lastKey, HAS_ROWS));
+    return rows;
   }
 
-  async #read(request: RangeRequest, part?: RangePart): Promise<RangeResponse> {
+  async #read(request: RangeRequest, part?: RangePart): Promise<EncodedRangeResponse> {
     const result = await measuredRange(request, this.#source.member, this.#source.call, part);
     if (result instanceof MvccError) throw result;
     // Permissions may have changed since the last chunk.
@@ -163,18 +168,25 @@ class RangeChunks {
 }
 
 /** Removes the first rows from `rows`, up to the one that reaches `bytesMax`, and returns them. */
-function takePart(rows: Uint8Array[], { rowsMax, bytesMax }: RangePart): Uint8Array[] {
+function takePart(rows: Uint8Array[], { rowsMax, bytesMax }: RangePart): RowPages {
   let count = 0;
   for (let bytes = 0; count < rowsMax && bytes < bytesMax; count++) {
     bytes += defined(rows[count], HAS_ROWS).length;
   }
-  return rows.splice(0, count);
+  const pages = new RowPages();
+  for (const row of rows.splice(0, count)) pages.add(row, --count);
+  return pages;
 }
 
 const HAS_ROWS = 'the range must return the keys that it counted';
 
-function encodeChunk(rangeResponse: RangeResponse): Uint8Array {
-  return RangeStreamResponse.encode({ rangeResponse });
+/** A RangeStreamResponse, which refers to the pages of `rows`. */
+function encodeChunk(rows: RowPages, { header, more, count }: Omit<RangeResponse, 'kvs'>): Chunks {
+  const response = new EncodedRangeResponse(rows, { current: 0, more, count });
+  response.header = header;
+  const encoded = response.encode();
+  assert(isInMemory(encoded), 'a chunk must not be spooled');
+  return delimited(RANGE_RESPONSE_TAG, [encoded].flat());
 }
 
 /** The row limit of the next chunk. `sizeRatio` is the last chunk's size over the target size. */

@@ -19,35 +19,37 @@ export class EncodedRangeResponse implements RangeResponse {
   header: ResponseHeader | undefined;
   readonly more: boolean;
   readonly count: number;
-  readonly #rows: RowPages;
+  /** Of a part: the key of its last row. */
+  lastKey: Uint8Array | undefined = undefined;
+  readonly rows: RowPages;
   #kvs: Uint8Array[] | undefined = undefined;
 
   constructor(rows: RowPages, about: { current: Revision; more: boolean; count: number }) {
     this.header = ResponseHeader.create({ revision: about.current });
     this.more = about.more;
     this.count = about.count;
-    this.#rows = rows;
+    this.rows = rows;
   }
 
   /** Whether decoding the rows, to encode them again, would take too long for one turn. */
   get isLong(): boolean {
-    return this.#rows.length > SHORT_RESPONSE_ROWS || this.#rows.bytes > SHORT_RESPONSE_BYTES;
+    return this.rows.length > SHORT_RESPONSE_ROWS || this.rows.bytes > SHORT_RESPONSE_BYTES;
   }
 
   /** The encoded KeyValue of each row. */
   get kvs(): Uint8Array[] {
-    this.#kvs ??= this.#rows.rows();
+    this.#kvs ??= this.rows.rows();
     return this.#kvs;
   }
 
   /** The encoded response. A large one is a list of immutable chunks, to be sent in order. */
   encode(): SpoolableMessage {
-    return this.#encodeWith(this.#rows.parts());
+    return this.#encodeWith(this.rows.parts());
   }
 
   /** See {@link RowPages.unsettledParts}. */
   encodeUnsettled(): SpoolableMessage {
-    return this.#encodeWith(this.#rows.unsettledParts());
+    return this.#encodeWith(this.rows.unsettledParts());
   }
 
   #encodeWith(rows: readonly Part[]): SpoolableMessage {

@@ -29,6 +29,7 @@ export class RangeScan implements Scan<EncodedRangeResponse> {
   /** The response's `more`: whether the limit excluded any rows. */
   #hasMore = false;
   readonly #rows = new RowPages();
+  #lastPut: Put | undefined;
 
   constructor(sources: RangeSources, query: RangeQuery) {
     this.#sources = sources;
@@ -92,6 +93,7 @@ export class RangeScan implements Scan<EncodedRangeResponse> {
       if (slice.isFull || (slice.isWaiting && slice.bytes >= this.#bytesMax)) yield;
       if (this.#query.request.keysOnly) at += this.#takeKeys(puts, at, slice);
       else slice.read(puts[at++] as Put, this.#addRow, this.isPoint);
+      this.#lastPut = puts[at - 1];
     }
   }
 
@@ -136,11 +138,14 @@ export class RangeScan implements Scan<EncodedRangeResponse> {
   respond(): EncodedRangeResponse {
     assert(this.isDone, 'the scan must be complete');
     this.offerRows();
-    const { current } = this.#query;
-    return new EncodedRangeResponse(this.#rows, {
+    const { current, part } = this.#query;
+    const response = new EncodedRangeResponse(this.#rows, {
       current,
       more: this.#hasMore,
       count: this.#count,
     });
+    if (part !== undefined && this.#lastPut !== undefined)
+      response.lastKey = this.#sources.index.key(this.#lastPut.slot);
+    return response;
   }
 }

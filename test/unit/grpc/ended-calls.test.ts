@@ -2,7 +2,12 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { responsePages } from '../../../src/base/response-pages.ts';
 import { type EndedCall, EndedCalls } from '../../../src/grpc/ended-calls.ts';
-import { RpcError, type ServiceTable, type UnaryCall } from '../../../src/grpc/index.ts';
+import {
+  type BidiCall,
+  RpcError,
+  type ServiceTable,
+  type UnaryCall,
+} from '../../../src/grpc/index.ts';
 import { framedMessage } from '../../../src/grpc/message-prefix.ts';
 import { FakeServer } from '../../support/core/grpc/fake-server.ts';
 
@@ -85,14 +90,16 @@ describe('ended calls', () => {
     assert.notEqual(responsePages.take().buffer, second.buffer);
   });
 
-  it("GRPC-I10: a stream's message, which others may share, frees no page", () => {
-    const page = fullPage();
-    const server = new FakeServer(
-      new Map([['/t.T/M', { kind: 'server-stream', handler: (call) => call.sendChunks([page]) }]]),
-    );
-    server.call(BODY);
-    server.time.endTurn();
-    assert.ok(responsePages.endsPage(page));
+  it("GRPC-I10: a server stream frees its pages; a bidi call's message, which others may share, frees none", () => {
+    const isKept = (['server-stream', 'bidi'] as const).map((kind) => {
+      const page = fullPage();
+      const handler = (call: Pick<BidiCall, 'send'>): void => void call.send([page]);
+      const server = new FakeServer(new Map([['/t.T/M', { kind, handler }]]));
+      server.call(BODY);
+      server.time.endTurn();
+      return responsePages.endsPage(page);
+    });
+    assert.deepEqual(isKept, [false, true]);
   });
 
   it('a cancelled or timed-out call -> logged as Canceled or DeadlineExceeded', () => {
