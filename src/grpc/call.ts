@@ -56,8 +56,13 @@ export interface Call {
    * first part starts with the gRPC prefix, and nothing else may be sent before the last part.
    * Resolves to true when the next part may be sent, or to false if the call has completed. Absent
    * on the member's internal calls.
+   *
+   * A part in chunks has just been built, so the time until then counts as the call's duration. Its
+   * response pages belong to the call from here on. The last part need not wait for the previous one.
    */
-  sendPart?(part: Uint8Array): Promise<boolean>;
+  sendPart?(part: MaybeChunked): Promise<boolean>;
+  /** Whether the parts of a message are collected in one buffer, as for the JSON gateway. */
+  readonly joinsParts?: boolean;
 }
 
 export interface UnaryCall extends Call {

@@ -28,11 +28,11 @@ export interface EndedCall {
   readonly startMs: number;
   /** The request; undefined for a bidi call. */
   readonly request: Uint8Array | undefined;
-  /** The response of a unary call that succeeded, in chunks; only its start, if it was spooled. */
+  /** The response of a unary call that succeeded, in chunks; only its start, if it was sent in parts. */
   readonly response: readonly Uint8Array[] | undefined;
-  /** The length of a response that was spooled. */
+  /** The length of a response that was sent in parts. */
   readonly spooledBytes?: number | undefined;
-  /** When a spooled response was ready, in monotonic time. From then on, its client set the pace. */
+  /** When a response in parts was ready, in monotonic time, less its waits for the client. */
   readonly readyMs?: number | undefined;
   /** Of a server stream: the bytes of its messages, and how long it has waited for its client to read. */
   readonly streamedBytes?: number;

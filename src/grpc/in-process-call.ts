@@ -90,6 +90,7 @@ class InProcessStream implements GrpcStream {
   readonly #client: CallClient;
   readonly #reader = new MessageReader(Number.POSITIVE_INFINITY, { isTrusted: true });
   readonly messageBytesMax = Number.POSITIVE_INFINITY;
+  readonly joinsParts = true;
   isOver = false;
   /** Request bytes that the handler has not received yet. */
   waitingBytes = 0;

@@ -21,7 +21,7 @@ export { type RelayedMethod, type RelayedTable, RelayServer } from './relay/rela
 export { SharedMessages } from './relay/shared-messages.ts';
 export type { GrpcStream } from './served-call.ts';
 export type { CallMeter, CallOrigin } from './server-scope.ts';
-export { SpooledSender } from './spooled-sender.ts';
+export { prefixOrAbort, SpooledSender } from './spooled-sender.ts';
 export { RpcError, type RpcFailure, StatusCode, type StatusCodeName } from './status.ts';
 export { decodeStatusMessage } from './status-message.ts';
 export { timeoutText } from './timeout.ts';

@@ -1,7 +1,7 @@
 /** The base class of all call kinds: completion, and sending the response. */
 
 import { concatBytes, copyBytes, readU32Be } from '../base/bytes.ts';
-import { lengthOf, type MaybeChunked } from '../base/chunks.ts';
+import { ChunkCutter, lengthOf, type MaybeChunked } from '../base/chunks.ts';
 import { ErrorCode, type Http2Stream, type RequestField } from '../http2/index.ts';
 import type { Call } from './call.ts';
 import type { Expiring } from './deadlines.ts';
@@ -26,7 +26,8 @@ export type GrpcStream = Pick<
   | 'reset'
   | 'credit'
   | 'expect'
->;
+> &
+  Pick<Call, 'joinsParts'>;
 
 /** A request to a method, without its messages. */
 export interface CallRequest {
@@ -43,7 +44,7 @@ export interface CallRequest {
  */
 export const GZIP_BYTES_MAX: number = 2 * 1024 * 1024;
 
-/** The start of a spooled response that is kept for the request log, which reads its header. */
+/** The start of a response in parts that is kept for the request log, which reads its header. */
 const RECORDED_BYTES = 128;
 
 const TIMED_OUT: RpcFailure = { code: 'DeadlineExceeded', message: 'context deadline exceeded' };
@@ -76,6 +77,9 @@ export abstract class ServedCall implements Call, Expiring, EndedCall {
   /** Bytes that `sendPart` has yet to send of its message. */
   #partBytesLeft = 0;
   #afterPart: ((isOpen: boolean) => void) | undefined = undefined;
+  /** How long earlier parts have waited for the client, and since when the last one does. */
+  #partsWaitedMs = 0;
+  #partWaitsSinceMs: number | undefined = undefined;
 
   constructor(scope: MethodScope, request: CallRequest) {
     this.scope = scope;
@@ -123,6 +127,10 @@ export abstract class ServedCall implements Call, Expiring, EndedCall {
     return this.#request.from.via;
   }
 
+  get joinsParts(): boolean {
+    return this.#request.stream.joinsParts === true;
+  }
+
   get open(): boolean {
     return this.#state === 'open';
   }
@@ -153,23 +161,30 @@ export abstract class ServedCall implements Call, Expiring, EndedCall {
     this.#becomeCancelled();
   }
 
-  sendPart(part: Uint8Array): Promise<boolean> {
+  sendPart(part: MaybeChunked): Promise<boolean> {
     if (!this.open) return Promise.resolve(false);
-    if (this.#partBytesLeft === 0) {
-      const bytes = readU32Be(part, 1);
-      this.#beginMessage(bytes);
-      this.#partBytesLeft = PREFIX_BYTES + bytes;
-      if (this.kind === 'unary') {
-        this.#response = copyBytes(part.subarray(PREFIX_BYTES, RECORDED_BYTES));
-        this.spooledBytes = bytes;
-        this.readyMs = this.scope.server.clock.monotonicMs();
-      }
-    }
-    this.#partBytesLeft -= part.length;
-    this.#isBlocked = !this.#request.stream.send(part);
+    const isBuilt = !(part instanceof Uint8Array);
+    const isFirst = this.#partBytesLeft === 0;
+    if (isFirst) this.#beginParts([part].flat());
+    const nowMs = this.scope.server.clock.monotonicMs();
+    if (this.kind === 'unary' && (isFirst || isBuilt))
+      this.readyMs = (this.#partWaitsSinceMs ?? nowMs) - this.#partsWaitedMs;
+    this.#partBytesLeft -= lengthOf(part);
+    this.#isBlocked = !(isBuilt ? this.#sendPages(part) : this.#request.stream.send(part));
     const isLast = this.#partBytesLeft === 0 && this.kind === 'unary';
     if (!this.#isBlocked || isLast) return Promise.resolve(true);
+    this.#partWaitsSinceMs = nowMs;
     return new Promise((resolve) => (this.#afterPart = resolve));
+  }
+
+  #beginParts(chunks: readonly Uint8Array[]): void {
+    const start = concatBytes(new ChunkCutter(chunks).take(RECORDED_BYTES));
+    const bytes = readU32Be(start, 1);
+    this.#beginMessage(bytes);
+    this.#partBytesLeft = PREFIX_BYTES + bytes;
+    if (this.kind !== 'unary') return;
+    this.#response = copyBytes(start.subarray(PREFIX_BYTES));
+    this.spooledBytes = bytes;
   }
 
   end(): void {
@@ -287,6 +302,9 @@ export abstract class ServedCall implements Call, Expiring, EndedCall {
   protected unblock(): boolean {
     const wasBlocked = this.#isBlocked;
     this.#isBlocked = false;
+    if (this.#partWaitsSinceMs !== undefined)
+      this.#partsWaitedMs += this.scope.server.clock.monotonicMs() - this.#partWaitsSinceMs;
+    this.#partWaitsSinceMs = undefined;
     this.#afterPart?.(true);
     return wasBlocked;
   }
@@ -320,6 +338,10 @@ export abstract class ServedCall implements Call, Expiring, EndedCall {
 
   #sendFailure(failure: RpcFailure): void {
     const { stream, format } = this.#request;
+    // grpc-go reports a status within a message as `Internal: unexpected EOF`, and does not retry.
+    // It reports this reset as Unavailable, and any read may be repeated.
+    const isCutRead = this.#partBytesLeft > 0 && this.reads !== undefined && !this.joinsParts;
+    if (isCutRead && failure.code === 'Unavailable') return stream.reset(ErrorCode.REFUSED_STREAM);
     stream.endWithTrailers(
       this.#areHeadersSent ? failureTrailers(failure) : format.failureTrailersOnly(failure),
     );

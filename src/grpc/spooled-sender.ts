@@ -3,7 +3,7 @@
  * that do not fit in memory. A message is read back one part at a time, as the client consumes it,
  * so that a stream holds only one part in memory.
  */
-import { concatBytes } from '../base/bytes.ts';
+import { concatBytes, EMPTY_BYTES } from '../base/bytes.ts';
 import { ChunkCutter, lengthOf } from '../base/chunks.ts';
 import { messageOf } from '../base/error-text.ts';
 import {
@@ -32,6 +32,14 @@ export interface SenderEvents {
   idle(): void;
 }
 
+/** The prefix of a message that is sent in parts. Aborts the call instead if the message is too large. */
+export function prefixOrAbort(call: Pick<Call, 'abort'>, bytes: number): Uint8Array | undefined {
+  if (bytes <= MESSAGE_BYTES_MAX) return messagePrefix(0, bytes);
+  const message = `grpc: trying to send message larger than max (${bytes} vs. ${MESSAGE_BYTES_MAX})`;
+  call.abort({ code: 'ResourceExhausted', message });
+  return undefined;
+}
+
 export class SpooledSender {
   readonly #call: Pick<Call, 'sendPart' | 'abort'>;
   readonly #events: SenderEvents;
@@ -39,6 +47,8 @@ export class SpooledSender {
   /** For each spool that a queued message retains, the function that releases it. */
   readonly #releases: (() => void)[] = [];
   #partBytes = BLOCK_BYTES;
+  /** If the first message has begun: the result of its last `sendPart`. */
+  #begun: Promise<boolean> | undefined;
 
   constructor(call: Pick<Call, 'sendPart' | 'abort'>, events: SenderEvents) {
     this.#call = call;
@@ -65,6 +75,12 @@ export class SpooledSender {
     });
   }
 
+  /** Like a first {@link add}, for the rest of a message. `lastPart` is the result of its last `sendPart`. */
+  addRest(rest: SpoolableMessage, lastPart: Promise<boolean>): void {
+    this.#begun = lastPart;
+    this.add(rest);
+  }
+
   async #sendAll(): Promise<void> {
     let isOpen = true;
     // The loop also reaches messages that `add` queues meanwhile. Once the call has completed, the
@@ -81,18 +97,16 @@ export class SpooledSender {
    */
   async #send(parts: readonly Part[]): Promise<boolean> {
     const call = this.#call;
-    const bytes = lengthOf(parts);
-    if (bytes > MESSAGE_BYTES_MAX) {
-      const message = `grpc: trying to send message larger than max (${bytes} vs. ${MESSAGE_BYTES_MAX})`;
-      call.abort({ code: 'ResourceExhausted', message });
-      return false;
-    }
+    const begun = this.#begun;
+    this.#begun = undefined;
+    if (begun !== undefined && !(await begun)) return false;
+    const prefix = begun === undefined ? prefixOrAbort(call, lengthOf(parts)) : EMPTY_BYTES;
+    if (prefix === undefined) return false;
     if (call.sendPart === undefined) {
       this.#events.whole(await readParts(parts));
       return true;
     }
-    const framed = [messagePrefix(0, bytes), ...parts];
-    const cutter = new ChunkCutter(framed);
+    const cutter = new ChunkCutter([prefix, ...parts]);
     const spool = spoolOf(parts);
     while (!cutter.isDone) {
       // When memory is short, go back to the smallest part.

@@ -14,13 +14,17 @@ export type { LocalHash, RevisionHash, StoreHash } from './hash/hashes.ts';
 export { type HashedRows, hashRows } from './hash/rows-hash.ts';
 export { clipped, KeyBrowser, type ListedKey, prefixSpan, without } from './key-browser.ts';
 export { KeyIndex, type KeySpan, NO_SLOT } from './key-index.ts';
-export type { Caller, ChangeSink } from './ports.ts';
+export type { Caller, ChangeSink, RangeOutlet, RangeOutline } from './ports.ts';
 export { keyOrSpan } from './range/key-or-span.ts';
 export { RangeBudget } from './range/range-budget.ts';
 export { keysToFetch } from './range/range-order.ts';
 export type { RangePart } from './range/range-query.ts';
 export type { RangeResult } from './range/range-reader.ts';
-export { EncodedRangeResponse, encodeGetResponse } from './range/range-response.ts';
+export {
+  EncodedRangeResponse,
+  encodeGetResponse,
+  encodeRangeEnds,
+} from './range/range-response.ts';
 export { RowPages } from './range/row-pages.ts';
 export type { ResponseRoom } from './response-room.ts';
 export { decodeRow } from './restore.ts';

@@ -1,5 +1,7 @@
 /** The interfaces between the store, the lessor and the watch hub. The server connects them. */
+import type { Chunks } from '../base/chunks.ts';
 import type { LeaseId, Revision } from '../base/ids.ts';
+import type { RangeResponse } from '../pb/index.ts';
 import type { KeySpan } from './key-index.ts';
 
 /** The lessor, as the store sees it. A key has at most one lease. */
@@ -23,6 +25,21 @@ export interface Caller {
   readonly readsRows?: boolean;
   /** Keys that it must not find. */
   readonly hidden?: KeySpan | undefined;
+  /** Takes the rows of a long range while it is read. The range's result then has only the rest. */
+  readonly outlet?: RangeOutlet | undefined;
+}
+
+/** A range's response without its rows. `rowBytes` is their length, as fields of the response. */
+export type RangeOutline = Omit<RangeResponse, 'kvs'> & { readonly rowBytes: number };
+
+/** Its methods neither throw nor reject. */
+export interface RangeOutlet {
+  /** Precedes the first `send`. Returns false if the response will not be sent. */
+  begin(outline: RangeOutline): boolean;
+  /** Takes rows with their pages. Resolves to true once the client has read them, or to false if it stalls. */
+  send(rows: Chunks): Promise<boolean>;
+  /** How long `send` has waited for the client. */
+  readonly waitedMs: number;
 }
 
 /** One changed key. The bytes never change, but may keep a larger buffer alive. */

@@ -69,8 +69,9 @@ export const Relayed = {
   /** From the main thread, for the request log: the call has changed keys. */
   CHANGED: 11,
   /**
-   * From the main thread, the body is one part of a response that is sent with `sendPart`. To the
-   * main thread, the record has no body, and requests the next part.
+   * From the main thread, the body, or with {@link ATTACHED} the attached chunks, is one part of a
+   * response that is sent with `sendPart`. To the main thread,
+   * the record has no body, and requests the next part.
    */
   PART: 12,
   /** From the main thread: the attached chunks are one message of a server stream. */

@@ -1,7 +1,7 @@
 /** The connection thread's side of a relay; `batch.ts` describes the protocol. */
 import { assert, defined } from '../../base/assert.ts';
 import { EMPTY_BYTES, readU32Be } from '../../base/bytes.ts';
-import { type Chunks, lengthOf } from '../../base/chunks.ts';
+import { type Chunks, lengthOf, type MaybeChunked } from '../../base/chunks.ts';
 import { fromJsonBytes } from '../../base/json-bytes.ts';
 import { responsePages } from '../../base/response-pages.ts';
 import { utf8Text } from '../../base/utf8.ts';
@@ -207,7 +207,7 @@ export class CallForwarder {
     if (kind >= Relayed.REPLY) this.#release(forwarded);
     switch (kind) {
       case Relayed.REPLY:
-        return (call as UnaryCall).reply(argument === ATTACHED ? this.#attached.splice(0) : body);
+        return (call as UnaryCall).reply(this.#bodyOf(argument, body));
       case Relayed.MESSAGE:
         return this.#sendNew(forwarded, body, argument);
       case Relayed.SHARED:
@@ -217,7 +217,7 @@ export class CallForwarder {
       case Relayed.CHUNKS:
         return this.#sendChunks(forwarded, this.#attached.splice(0));
       case Relayed.PART:
-        return this.#sendPart(forwarded, body);
+        return this.#sendPart(forwarded, this.#bodyOf(argument, body));
       case Relayed.CREDIT:
         forwarded.inFlight -= argument;
         return pauseOrResumeInput(forwarded);
@@ -238,7 +238,11 @@ export class CallForwarder {
     }
   };
 
-  #sendPart(forwarded: Forwarded, part: Uint8Array): void {
+  #bodyOf(argument: number, body: Uint8Array): MaybeChunked {
+    return argument === ATTACHED ? this.#attached.splice(0) : body;
+  }
+
+  #sendPart(forwarded: Forwarded, part: MaybeChunked): void {
     void forwarded.call.sendPart?.(part).then((isOpen) => {
       if (isOpen && this.#calls[forwarded.id] === forwarded)
         this.#out.write(Relayed.PART, forwarded.id);

@@ -23,6 +23,8 @@ export interface RelayedCaller {
   /** Identifies the connection. `peer` is not unique on a Unix socket. */
   readonly connection: string;
   readonly clientCommonName: string | undefined;
+  /** See `Call.joinsParts`. */
+  readonly joinsParts?: boolean | undefined;
   /** The metadata values in the order of `RelayPlan.metadata`; null for an absent key. */
   readonly values: readonly (string | null)[];
 }
@@ -42,11 +44,11 @@ export class CallerSlots {
 
   /** Returns the caller's slot for the next OPEN, after writing a CALLER record if one is needed. */
   slotOf(call: Call): number {
-    const { peer, clientCommonName, connection = peer } = call;
+    const { peer, clientCommonName, joinsParts, connection = peer } = call;
     const sent = this.#sent.get(connection);
     if (sent !== undefined && this.#isSame(sent.caller, call)) return sent.slot;
     const values = this.#names.map((name) => call.metadata(name) ?? null);
-    const caller = { peer, connection, clientCommonName, values };
+    const caller = { peer, connection, clientCommonName, joinsParts, values };
     const body = jsonBytes(caller);
     let slot = 0;
     if (body.length <= KEPT_CALLER_BYTES) {
@@ -62,11 +64,11 @@ export class CallerSlots {
     return Math.min(CALLER_SLOTS_MAX, Math.max(CALLER_SLOTS_MIN, 2 * this.#openConnections()));
   }
 
-  #isSame({ clientCommonName, values }: RelayedCaller, call: Call): boolean {
+  #isSame({ clientCommonName, joinsParts, values }: RelayedCaller, call: Call): boolean {
     const names = this.#names;
     for (let at = 0; at < names.length; at++) {
       if (values[at] !== (call.metadata(names[at] as string) ?? null)) return false;
     }
-    return clientCommonName === call.clientCommonName;
+    return clientCommonName === call.clientCommonName && joinsParts === call.joinsParts;
   }
 }

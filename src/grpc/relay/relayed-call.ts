@@ -100,6 +100,10 @@ export class RelayedCall implements UnaryCall {
     return this.#caller.clientCommonName;
   }
 
+  get joinsParts(): boolean {
+    return this.#caller.joinsParts === true;
+  }
+
   get user(): string | undefined {
     return this.#user;
   }
@@ -159,9 +163,10 @@ export class RelayedCall implements UnaryCall {
     for (const chunk of body) responsePages.release(chunk);
   }
 
-  sendPart(part: Uint8Array): Promise<boolean> {
+  sendPart(part: MaybeChunked): Promise<boolean> {
     if (!this.isOpen) return Promise.resolve(false);
-    this.scope.out.write(Relayed.PART, this.id, 0, part);
+    if (part instanceof Uint8Array) this.scope.out.write(Relayed.PART, this.id, 0, part);
+    else this.scope.out.attach(Relayed.PART, this.id, part);
     return new Promise((resolve) => (this.#afterPart = resolve));
   }
 

@@ -75,6 +75,11 @@ export function responder<K extends RequestKind>(
 /** Completes a call with its response. A spooled one is sent as the client reads it. */
 export function reply(call: UnaryCall, response: SpoolableMessage): void {
   if (isInMemory(response)) return call.reply(response);
+  spooledReply(call).add(response);
+}
+
+/** A sender that completes `call` with one message. */
+export function spooledReply(call: UnaryCall): SpooledSender {
   const events = { whole: (message: Uint8Array) => call.reply(message), idle: () => call.end?.() };
-  new SpooledSender(call, events).add(response);
+  return new SpooledSender(call, events);
 }

@@ -4,6 +4,7 @@ import type { AuthError, Identity } from '../../auth/index.ts';
 import { EMPTY_BYTES } from '../../base/bytes.ts';
 import { lengthOf } from '../../base/chunks.ts';
 import { isLasting } from '../../base/owned-bytes.ts';
+import type { Scheduler } from '../../base/ports/scheduler.ts';
 import type { SpoolableMessage } from '../../base/spool.ts';
 import type { UnaryCall } from '../../grpc/index.ts';
 import {
@@ -43,6 +44,7 @@ import { completeHeader, fullHeader, type MemberView } from '../runtime/member-v
 import type { Callers } from './callers.ts';
 import { reply, responder, type ServiceEntry, unary } from './decoded-request.ts';
 import { hideFromCompares } from './hidden-compares.ts';
+import { RangeCaller, RangeReply, takesParts } from './range-reply.ts';
 import type { Redirector } from './redirect/redirector.ts';
 import { failureOf, rpcFailure, unexpectedFailure } from './rpc-errors.ts';
 import {
@@ -53,13 +55,18 @@ import {
   unnestRanges,
 } from './txn-ranges.ts';
 
+interface KvPorts {
+  readonly redirector: Redirector;
+  readonly scheduler: Scheduler;
+}
+
 export function kvService(
   options: { maxTxnOps: number },
   member: MemberView,
   callers: Callers,
-  redirector: Redirector,
+  ports: KvPorts,
 ): ServiceEntry[] {
-  const kv = new KvService(options.maxTxnOps, member, callers, redirector);
+  const kv = new KvService(options.maxTxnOps, member, callers, ports);
   return [
     unary('/etcdserverpb.KV/Range', RangeRequest, (call, request) => kv.range(call, request)),
     unary('/etcdserverpb.KV/Put', PutRequest, (call, request) => kv.put(call, request)),
@@ -85,9 +92,11 @@ class KvService {
   readonly #member: MemberView;
   readonly #callers: Callers;
   readonly #redirector: Redirector;
+  readonly #scheduler: Scheduler;
 
-  constructor(maxTxnOps: number, member: MemberView, callers: Callers, redirector: Redirector) {
-    this.#redirector = redirector;
+  constructor(maxTxnOps: number, member: MemberView, callers: Callers, ports: KvPorts) {
+    this.#redirector = ports.redirector;
+    this.#scheduler = ports.scheduler;
     this.#maxTxnOps = maxTxnOps;
     this.#member = member;
     this.#callers = callers;
@@ -101,11 +110,25 @@ class KvService {
       if (this.#rejectIfDenied(call, operation, identity)) return;
       const isHidden = this.#member.v2Protection.hides(request.key, identity.username);
       if (!isHidden && isPlainGet(request) && this.#getFromCache(call, request.key)) return;
-      const reader = this.#readerFor(call, identity);
-      this.#respond(call, measuredRange(request, this.#member, reader), {
+      const member = this.#member;
+      const rejectIfDenied = (): boolean => this.#rejectIfDenied(call, operation, identity);
+      const outlet =
+        request.rangeEnd.length > 0 && takesParts(call)
+          ? new RangeReply(call, { member, scheduler: this.#scheduler, rejectIfDenied })
+          : undefined;
+      const reader = new RangeCaller(
+        call,
+        member.v2Protection.hiddenFrom(identity.username),
+        outlet,
+      );
+      this.#respond(call, measuredRange(request, member, reader), {
         key: request.key,
-        rejectIfDenied: () => this.#rejectIfDenied(call, operation, identity),
-        encode: (response) => response.encode(),
+        // A response that has begun was allowed then, and no error can follow its first part.
+        rejectIfDenied: () => outlet?.hasBegun !== true && rejectIfDenied(),
+        send: (response) =>
+          outlet?.hasBegun === true
+            ? outlet.finish(response)
+            : replyToRead(call, response.encode()),
       });
     });
   }
@@ -141,7 +164,7 @@ class KvService {
         this.#respond(call, this.#member.store.readTxn(request, this.#readerFor(call, identity)), {
           key: request.success[0]?.requestRange?.key,
           rejectIfDenied,
-          encode: (response) => encodeResponse(TxnResponse, response),
+          send: (response) => replyToRead(call, encodeResponse(TxnResponse, response)),
         });
       });
       return;
@@ -269,7 +292,7 @@ class KvService {
     hooks: {
       key: Uint8Array | undefined;
       rejectIfDenied: () => boolean;
-      encode: (response: Response) => SpoolableMessage;
+      send: (response: Response) => void;
     },
   ): void {
     if (result instanceof Promise) {
@@ -284,7 +307,7 @@ class KvService {
       if (result.code === 'MVCC_TOO_MANY_READS')
         this.#redirector.rejectRead(call, hooks.key ?? EMPTY_BYTES);
       if (!call.cancelled) call.fail(rpcFailure(result));
-    } else replyToRead(call, hooks.encode(this.#fillHeader(result)));
+    } else hooks.send(this.#fillHeader(result));
   }
 
   /** Completes the header of a response, and encodes it. */
@@ -330,7 +353,7 @@ export function measuredRange(
 ): RangeResult {
   const startMs = clock.monotonicMs();
   const record = (isSuccess: boolean): void =>
-    meters.ranges.ended(isSuccess, clock.monotonicMs() - startMs);
+    meters.ranges.ended(isSuccess, clock.monotonicMs() - startMs - (caller?.outlet?.waitedMs ?? 0));
   const result = store.range(request, part, caller);
   if (result instanceof Promise) {
     result.then(

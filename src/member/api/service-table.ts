@@ -79,7 +79,7 @@ export function serviceTable(options: ServiceOptions, ports: ServicePorts): Serv
   };
   const table = withAdmission(
     new Map([
-      ...kvService(options, member, callers, redirector),
+      ...kvService(options, member, callers, { redirector, scheduler }),
       rangeStreamMethod(options, member, callers),
       ...leaseService({
         member,

@@ -28,7 +28,7 @@ const NODE_NUMBERS = NODE_BYTES / 8;
 const NODE_WORDS = NODE_BYTES / 4;
 /** A node's rank and its row's size share a word. A size above 64 MiB loses its low bits. */
 const RANK_BITS = 5;
-const EXACT_BYTES_MAX = 2 ** 26;
+export const EXACT_BYTES_MAX: number = 2 ** 26;
 const LARGE_UNIT_BYTES = 64;
 
 class HistoryPage extends RecordPage {

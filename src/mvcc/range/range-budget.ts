@@ -62,6 +62,12 @@ export class RangeBudget {
     else await new Promise<void>((resume) => this.#waiting.set(ticket, { bytes, resume }));
   }
 
+  /** Makes a range that holds nothing the youngest, so that no other waits while it waits for its client. */
+  stepBack(ticket: RangeTicket): void {
+    this.leave(ticket);
+    this.#tickets.add(ticket);
+  }
+
   leave(ticket: RangeTicket): void {
     this.hold(ticket, 0);
     this.#tickets.delete(ticket);

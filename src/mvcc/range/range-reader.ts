@@ -10,6 +10,7 @@ import type { SliceRunner } from '../slice-runner.ts';
 import { SLICE_BYTES_MAX } from '../slice-size.ts';
 import type { StorePorts } from '../store-ports.ts';
 import type { StoredValues } from '../stored-values.ts';
+import { EarlyRows, type EarlyRowsPorts } from './early-rows.ts';
 import { lookupWithout } from './key-lookup.ts';
 import type { RangeBudget, RangeTicket } from './range-budget.ts';
 import type { RangeQuery, RangeSources } from './range-query.ts';
@@ -170,6 +171,12 @@ export class RangeReader {
     this.#open.add(query);
     const nextSlice = this.#slices.join();
     const sliceBytes = this.#slices.sizer();
+    // The gets of a small txn follow its compares without a wait.
+    const needsReservation = (): boolean => isAhead !== true || scan.bytes > 0;
+    const early = this.#earlyRows(scan, query, {
+      nextSlice,
+      onWait: () => budget.stepBack(ticket),
+    });
     try {
       while (!isCancelled(query)) {
         if (slice.isWaiting) {
@@ -178,12 +185,10 @@ export class RangeReader {
         }
         budget.hold(ticket, scan.bytesHeld);
         if (scan.isDone || isCancelled(query)) break;
-        scan.offerRows();
+        if (early === undefined || !(await early.send())) scan.offerRows();
         if (query.spool?.written !== undefined) await query.spool.written;
         budget.hold(ticket, scan.bytesHeld);
-        // The gets of a small txn follow its compares without a wait.
-        if (isAhead !== true || scan.bytes > 0)
-          await budget.reserve(ticket, scan.bytesHeld + SLICE_BYTES_MAX);
+        if (needsReservation()) await budget.reserve(ticket, scan.bytesHeld + SLICE_BYTES_MAX);
         if (isCancelled(query)) break;
         await nextSlice();
         slice.begin(sliceBytes());
@@ -203,6 +208,22 @@ export class RangeReader {
       budget.leave(ticket);
       this.#forget(query);
     }
+  }
+
+  /** Undefined unless the rows can be sent while they are read. */
+  #earlyRows(
+    scan: ScanPart,
+    query: Reading,
+    ports: Omit<EarlyRowsPorts, 'mayContinue'>,
+  ): EarlyRows | undefined {
+    const outlet = query.caller?.outlet;
+    if (outlet === undefined || !(scan instanceof RangeScan && scan.hasOutline)) return undefined;
+    // A slow client must delay neither a compaction nor the closing of the store.
+    const isAwaited = (): boolean =>
+      this.#isEnding || query.revision < this.sources.revisions.compact;
+    const mayContinue = (): boolean =>
+      !isAwaited() && !isCancelled(query) && query.spool?.keepsInMemory(scan.bytesHeld) !== false;
+    return new EarlyRows(scan, outlet, { ...ports, mayContinue });
   }
 
   /** Whether the response is long, and the client buffers have no room for it. */

@@ -15,6 +15,18 @@ export function encodeGetResponse(header: ResponseHeader, row: Uint8Array): Uint
   return encodeBrief(RangeResponse, { header, kvs, more: false, count: kvs.length });
 }
 
+/** The fields of a response that come before its rows, and those after them. */
+export function encodeRangeEnds({
+  header,
+  more,
+  count,
+}: Omit<RangeResponse, 'kvs'>): [head: Uint8Array, tail: Uint8Array] {
+  return [
+    RangeResponse.encode({ header, kvs: [], more: false, count: 0 }),
+    RangeResponse.encode({ header: undefined, kvs: [], more, count }),
+  ];
+}
+
 export class EncodedRangeResponse implements RangeResponse {
   header: ResponseHeader | undefined;
   readonly more: boolean;
@@ -54,14 +66,14 @@ export class EncodedRangeResponse implements RangeResponse {
 
   #encodeWith(rows: readonly Part[]): SpoolableMessage {
     const [first] = rows;
-    const head = { header: this.header, kvs: [], more: false, count: 0 };
-    const tail = { header: undefined, kvs: [], more: this.more, count: this.count };
-    if (rows.length > 1 || first instanceof SpooledBytes)
-      return [RangeResponse.encode(head), ...rows, RangeResponse.encode(tail)];
+    if (rows.length > 1 || first instanceof SpooledBytes) {
+      const [head, tail] = encodeRangeEnds(this);
+      return [head, ...rows, tail];
+    }
     writer.reset();
-    RangeResponse.write(tail, writer);
+    RangeResponse.write({ header: undefined, kvs: [], more: this.more, count: this.count }, writer);
     if (first !== undefined) writer.fields(first);
-    RangeResponse.write(head, writer);
+    RangeResponse.write({ header: this.header, kvs: [], more: false, count: 0 }, writer);
     return writer.finishBrief();
   }
 }

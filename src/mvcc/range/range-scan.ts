@@ -1,17 +1,21 @@
 /** Evaluates one range in synchronous slices: counts its keys, and reads the rows of its `Selection`. */
 import { assert } from '../../base/assert.ts';
+import type { Chunks } from '../../base/chunks.ts';
 import type { Steps } from '../../base/steps.ts';
+import { ResponseHeader, SortTarget } from '../../pb/index.ts';
+import { EXACT_BYTES_MAX } from '../index/revision-history.ts';
 import { NO_SLOT } from '../key-index.ts';
+import type { RangeOutline } from '../ports.ts';
 import type { Put } from '../stored-values.ts';
 import { keyOrSpan } from './key-or-span.ts';
 import { encodeKeyRows } from './key-rows.ts';
-import { hasRevisionFilter, keysToFetch } from './range-order.ts';
+import { comparesPastFields, hasRevisionFilter, keysToFetch } from './range-order.ts';
 import type { RangeQuery, RangeSources } from './range-query.ts';
 import { EncodedRangeResponse } from './range-response.ts';
-import { RowPages } from './row-pages.ts';
-import type { RowSlice } from './row-slice.ts';
+import { fieldBytes, RowPages } from './row-pages.ts';
+import { RowSlice } from './row-slice.ts';
 import type { Scan } from './scan.ts';
-import { Selection } from './selection.ts';
+import { type Batches, Selection } from './selection.ts';
 import { valueStart, withoutValue } from './value-field.ts';
 
 /** The index may change between slices, but must not be compacted above the scan's revision. */
@@ -50,7 +54,8 @@ export class RangeScan implements Scan<EncodedRangeResponse> {
   }
 
   get bytesHeld(): number {
-    const freed = this.#query.spool?.freesMemory === true ? this.#rows.spooledBytes : 0;
+    const { spooledBytes, takenBytes } = this.#rows;
+    const freed = this.#query.spool?.freesMemory === true ? spooledBytes : takenBytes;
     return this.bytes - freed + (this.#selection?.bytesHeld ?? 0);
   }
 
@@ -62,6 +67,39 @@ export class RangeScan implements Scan<EncodedRangeResponse> {
     this.#rows.offerTo(this.#query.spool);
   }
 
+  /** Removes the rows so far from the response. */
+  takeRows(): Chunks {
+    return this.#rows.take();
+  }
+
+  /** Whether the index alone has the keys of the response in their order, and the lengths of their rows. */
+  get hasOutline(): boolean {
+    const { request } = this.#query;
+    return (
+      request.sortTarget === SortTarget.KEY && !request.keysOnly && !comparesPastFields(request)
+    );
+  }
+
+  /**
+   * Walks the keys of a scan that {@link hasOutline} and has found rows. Undefined if a row is so long
+   * that the index has rounded its length.
+   */
+  *outline(): Steps<RangeOutline | undefined> {
+    const { index } = this.#sources;
+    const selection = new Selection(this.#sources, this.#query, new RowSlice(this.#sources));
+    let rowBytes = 0;
+    for (const puts of this.#limited(selection)) {
+      if (puts === undefined) yield;
+      for (const { slot, main } of puts ?? []) {
+        const length = index.rowBytesAt(slot, main);
+        if (length >= EXACT_BYTES_MAX) return undefined;
+        rowBytes += fieldBytes(length);
+      }
+    }
+    const header = ResponseHeader.create({ revision: this.#query.current });
+    return { header, more: this.#hasMore, count: this.#count, rowBytes };
+  }
+
   collect(slice: RowSlice): void {
     this.#steps ??= this.#run(slice);
     this.#isCollected = this.#steps.next().done === true;
@@ -69,22 +107,29 @@ export class RangeScan implements Scan<EncodedRangeResponse> {
   }
 
   *#run(slice: RowSlice): Steps {
-    const { request, part } = this.#query;
-    if (part === undefined) {
+    if (this.#query.part === undefined) {
       this.#count = yield* this.#countKeys();
       this.rowsMax = Math.min(this.rowsMax, this.#count);
     }
     if (this.rowsMax === 0) return;
     this.#selection = new Selection(this.#sources, this.#query, slice);
-    let left = request.limit > 0 ? request.limit : Infinity;
-    for (const puts of this.#selection.puts(this.rowsMax)) {
+    for (const puts of this.#limited(this.#selection)) {
       if (puts === undefined) yield;
-      else {
-        this.#hasMore = puts.length > left;
-        yield* this.#take(this.#hasMore ? puts.slice(0, left) : puts, slice);
-        if (this.#hasMore) return;
-        left -= puts.length;
+      else yield* this.#take(puts, slice);
+    }
+  }
+
+  /** The selected puts up to the request's limit. Notes whether there are more. */
+  *#limited(selection: Selection): Batches<Put> {
+    const { limit } = this.#query.request;
+    let left = limit > 0 ? limit : Infinity;
+    for (const puts of selection.puts(this.rowsMax)) {
+      if (puts !== undefined && puts.length > left) {
+        this.#hasMore = true;
+        return yield puts.slice(0, left);
       }
+      yield puts;
+      left -= puts?.length ?? 0;
     }
   }
 

@@ -12,7 +12,7 @@ import { concatBytes, EMPTY_BYTES } from '../../base/bytes.ts';
 import { isLasting } from '../../base/owned-bytes.ts';
 import { PAGE_BYTES, PAGE_FILL_MIN, responsePages } from '../../base/response-pages.ts';
 import { isInMemory, type Part, type Spool, settleParts } from '../../base/spool.ts';
-import { writeVarint } from '../../base/varint.ts';
+import { VARINT_BYTES_MAX, writeVarint } from '../../base/varint.ts';
 import { RangeResponse } from '../../pb/index.ts';
 import { valueEnd, valueStart } from './value-field.ts';
 
@@ -26,13 +26,22 @@ const SHORT_BYTES = 64;
 /** A response of up to this length is never spooled, and never waits for room in the client buffers. */
 export const SHORT_RESPONSE_BYTES = 60_000;
 
+const varintScratch = new Uint8Array(VARINT_BYTES_MAX);
+
+/** What a row of `length` bytes adds to {@link RowPages.bytes}. */
+export function fieldBytes(length: number): number {
+  return 1 + writeVarint(varintScratch, 0, length) + length;
+}
+
 export class RowPages {
   /** Rows added. */
   length = 0;
   /** Size of the rows, including their prefixes. */
   bytes = 0;
-  /** Bytes of the rows that were given to a spool. */
+  /** Bytes of the rows that were given to a spool, or taken before that. */
   spooledBytes = 0;
+  /** Bytes of the rows that {@link take} has removed. */
+  takenBytes = 0;
   /** The spooled rows, which precede `#chunks`. */
   #spooled: Part[] | undefined;
   readonly #chunks: Uint8Array[] = [];
@@ -93,6 +102,14 @@ export class RowPages {
     this.#spooled ??= [];
     for (const part of spool.add(this.#chunks.splice(0))) this.#spooled.push(part);
     this.spooledBytes = this.bytes;
+  }
+
+  /** Removes the rows added so far, with their pages. None may have been given to a spool. */
+  take(): Uint8Array[] {
+    assert(this.#spooled === undefined, 'rows must be taken before any are spooled');
+    this.#endPage();
+    this.takenBytes = this.spooledBytes = this.bytes;
+    return this.#chunks.splice(0);
   }
 
   /** The encoded rows, in order. Nothing is added afterwards. */

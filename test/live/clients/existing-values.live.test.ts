@@ -6,12 +6,15 @@ import { once } from 'node:events';
 import { constants } from 'node:http2';
 import { constants as osConstants } from 'node:os';
 import { it, type TestContext } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { STALL_MS } from '../../../src/member/api/range-reply.ts';
 import { FlowClient, prefix } from '../../support/clients/flow-client.ts';
 import type { Fields } from '../../support/clients/grpc-client.ts';
 import { untilLogged } from '../../support/member-log.ts';
 import { MemberProcess } from '../../support/processes.ts';
 import { Authority } from '../../support/tls/certificates.ts';
 import { TlsFiles } from '../../support/tls/tls-files.ts';
+import { until } from '../../support/until.ts';
 
 const KEYS = 6000;
 /** Mostly values that are copied into pages. A long one is sent from a buffer of its own. */
@@ -30,14 +33,14 @@ const pageOf = (from: number, limit: number): Fields => ({
 });
 
 /** Starts a member with all values. `connect` opens a connection that is closed after the test. */
-async function startFilled(t: TestContext, hasTls: boolean) {
+async function startFilled(t: TestContext, hasTls: boolean, budget = '128MiB') {
   const authority = await Authority.make('existing-values');
   const files = new TlsFiles();
   t.after(() => files.remove());
   files.writePair(await authority.signServer());
   const tls = hasTls ? [`--cert-file=${files.certFile}`, `--key-file=${files.keyFile}`] : [];
   // Every request is slow enough for the log to decode its response.
-  const flags = ['--memory-budget=128MiB', '--warning-apply-duration=1ns', ...tls];
+  const flags = [`--memory-budget=${budget}`, '--warning-apply-duration=1ns', ...tls];
   const member = await MemberProcess.start({ kind: 'etcd-ts', flags, servesTls: hasTls });
   t.after(() => member.dispose());
   const connect = (): FlowClient => {
@@ -73,7 +76,10 @@ async function check(
   const { stream, outcome } = client.open(method, request, (response) => {
     const ops = response['responses'] as Fields[] | undefined;
     const reads = ops?.filter((op) => op['responsePut'] === undefined);
-    ranges = reads?.map((op) => op['responseRange'] as Fields) ?? [response];
+    ranges = reads?.map((op) => op['responseRange'] as Fields) ?? [
+      ...ranges,
+      (response['rangeResponse'] ?? response) as Fields,
+    ];
   });
   await once(stream.end().pause(), 'response');
   await meanwhile?.();
@@ -121,13 +127,45 @@ for (const hasTls of [false, true])
         leaving.close();
       }
     });
-    // A list of 1,200 keys takes several turns to reach a thread, and one of all keys is spooled.
+    // A list of 1,200 keys takes several turns to reach a thread, and one of all keys does not fit into memory.
     const lists = async (): Promise<void> => {
       const client = connect();
       for (const count of [1200, KEYS, 1200])
         await check(client, ['KV/Range', pageOf(0, count)], numbers(0, count));
     };
     await Promise.all([...callers, lists()]);
+  });
+
+// With the small budget, the rest of a stalled list is spooled; with the large one, it stays in memory.
+for (const [budget, hasTls] of [
+  ['256MiB', false],
+  ['2GiB', true],
+] as const)
+  it(`MVCC-I17: fast, slow, stalled and cancelled readers of long lists and streams, with ${budget} -> each gets its own values`, async (t) => {
+    const { member, connect } = await startFilled(t, hasTls, budget);
+    const shared = connect();
+    const readers = ['KV/Range', 'KV/RangeStream'].flatMap((method) =>
+      [0, STALL_MS / 5, 2 * STALL_MS].map(async (pauseMs, caller) => {
+        const client = pauseMs === 0 ? shared : connect();
+        for (let round = 0; round < 3; round++) {
+          const from = caller * 331 + round * 97;
+          const list = pageOf(from, 5000);
+          await check(client, [method, list], numbers(from, 5000), () => sleep(pauseMs));
+          const { stream } = shared.open(method, list);
+          await once(stream.end(), 'data');
+          stream.pause();
+          await sleep(pauseMs);
+          stream.close(constants.NGHTTP2_CANCEL);
+          stream.resume();
+        }
+      }),
+    );
+    await Promise.all(readers);
+    await until('nothing is held for the cancelled readers', async () => {
+      const page = await (await fetch(`http://${member.endpoint}/metrics`)).text();
+      const held = page.match(/^etcd_ts_memory_(spooled_bytes|used_bytes.*"ranges".) 0$/gm);
+      return held?.length === 2;
+    });
   });
 
 it('GRPC-I10: a stop while pages are unread or in transit -> the member stops cleanly, and completed responses are intact', async (t) => {

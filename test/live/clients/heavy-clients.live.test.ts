@@ -9,6 +9,7 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import { after, before, describe, it, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { STALL_MS } from '../../../src/member/api/range-reply.ts';
 import { JOINED_MESSAGE_BYTES_MAX } from '../../../src/server/http/json/json-response.ts';
 import { memoryMib } from '../../support/clients/bystander.ts';
 import { type FlowCall, FlowClient, prefix } from '../../support/clients/flow-client.ts';
@@ -101,7 +102,7 @@ describe('heavy clients, with more data than the client buffers hold', () => {
     await once(stream.end(), 'data');
     const readyMs = performance.now() - startMs;
     stream.pause();
-    await sleep(readyMs);
+    await sleep(readyMs + 2 * STALL_MS);
     stream.resume();
     assert.equal(await outcome, 'ok');
     const warning = /"took":"([\d.]+)(m?s)".*read-only range.*big/;

@@ -11,6 +11,7 @@ import {
   SpooledSender,
   type UnaryCall,
 } from '../../../src/grpc/index.ts';
+import { ErrorCode } from '../../../src/http2/index.ts';
 import { realClock, realScheduler } from '../../../src/server/platform/real-ports.ts';
 import { FakeServer } from '../../support/core/grpc/fake-server.ts';
 import { fakeSpools } from '../../support/fakes/fake-spool.ts';
@@ -118,4 +119,43 @@ it('GRPC-I9: the parts of a spooled message grow only while there is memory', as
     });
     assert.equal(Math.floor(longest / BLOCK_BYTES), blocks);
   }
+});
+
+describe('GRPC-I9: a response that is sent while it is built', () => {
+  const framed = framedMessage(0, LONG);
+
+  function begun() {
+    const calls: UnaryCall[] = [];
+    const server = new FakeServer(
+      new Map([['/t.T/M', { kind: 'unary', handler: (call) => void calls.push(call) }]]),
+    );
+    const { stream, user } = server.begin();
+    user.onData(framedMessage(0, SHORT));
+    stream.hasRoom = false;
+    const call = calls[0] ?? assert.fail();
+    void call.sendPart?.([framed.subarray(0, 3), framed.subarray(3, 1000)]);
+    return { server, stream, user, call };
+  }
+
+  it('its duration has the time to build all parts, but not the waits for its client', () => {
+    const { server, stream, user, call } = begun();
+    server.time.pass(400);
+    user.onDrain();
+    server.time.pass(30);
+    void call.sendPart?.([framed.subarray(1000)]);
+    call.end?.();
+    server.time.endTurn();
+    assert.equal(Buffer.compare(stream.body, framed), 0);
+    assert.equal(server.records[0]?.calls[0]?.readyMs, 30);
+  });
+
+  it('Unavailable within the message -> a read is reset so that it is retried; a write never is', () => {
+    const resetCodes = (['range', undefined] as const).map((reads) => {
+      const { stream, call } = begun();
+      call.reads = reads;
+      call.abort({ code: 'Unavailable', message: 'stopped' });
+      return stream.resetCode;
+    });
+    assert.deepEqual(resetCodes, [ErrorCode.REFUSED_STREAM, undefined]);
+  });
 });
