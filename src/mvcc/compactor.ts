@@ -97,6 +97,11 @@ export class Compactor {
     return this.#jobs.length === 0 && !this.#isClosed ? this.#keptHash : undefined;
   }
 
+  /** The rows up to the compact revision, unless a compaction is in progress or none has run yet. */
+  get stretches(): Stretches | undefined {
+    return this.#jobs.length === 0 && !this.#isClosed ? this.#stretches : undefined;
+  }
+
   get task(): StoreTask | undefined {
     const [job] = this.#jobs;
     if (job === undefined) return undefined;

@@ -287,7 +287,7 @@ export class KeyIndex {
     return this.#history.capacity;
   }
 
-  /** Visits every revision that is not the newest of its key now, and some that are already removed. */
+  /** Visits every revision that is not the newest of its key now, and Infinity for each free node. */
   visitOlderRevisions(visit: (main: Revision, sub: number) => void): Steps {
     return this.#history.visitNodes(visit);
   }

@@ -13,7 +13,7 @@ import { readRevisionKey, revisionKey } from './backend/revision-key.ts';
 import type { KeptRows } from './hash/kept-rows.ts';
 import { type HashSpan, KvHash } from './hash/kv-hash.ts';
 import { SCAN_ROWS } from './hash/row-scan.ts';
-import { type IntactRun, Stretches } from './hash/stretches.ts';
+import { type IntactRun, STRETCHES_PER_TURN, Stretches } from './hash/stretches.ts';
 import type { StorePorts } from './store-ports.ts';
 
 /**
@@ -31,8 +31,6 @@ const LONG_PAUSE_FACTOR = 3;
  * be removed before the next compaction is due.
  */
 const LONG_PASS_BATCHES = 500;
-/** About a millisecond of work. */
-const STRETCHES_PER_TURN = 512;
 
 export interface RemovalPassOptions {
   readonly span: HashSpan;

@@ -119,7 +119,7 @@ export class Store implements History {
     });
     this.#slices = slices;
     this.#history = new HistoryReader(ports, this.#values, revisions);
-    this.#hashes = new Hashes(ports, revisions, () => this.compactor.task !== undefined);
+    this.#hashes = new Hashes(ports, revisions, () => this.compactor);
     this.#defragmenter = new Defragmenter(ports, revisions);
     this.compactor = new Compactor(
       {
@@ -361,7 +361,7 @@ export class Store implements History {
     return this.#work.run(() => this.#hashes.atRevision(revision, caller));
   }
 
-  /** Like {@link hashKv}, but never uses a stored compaction hash, which a restart would lose. */
+  /** Like {@link hashKv}, but reads every row, and uses no hash or CRC that a restart would lose. */
   scanHashKv(revision: Revision): Promise<OrMvccError<StoreHash>> {
     return this.#work.run(() => this.#hashes.byScan(revision));
   }

@@ -4,17 +4,17 @@
  */
 import { assert } from '../../base/assert.ts';
 import type { Revision } from '../../base/ids.ts';
-import { Bucket } from '../../base/ports/backend.ts';
+import type { BackendView } from '../../base/ports/backend.ts';
 import { SerialQueue } from '../../base/serial-queue.ts';
-import { readRevisionKey, revisionKey } from '../backend/revision-key.ts';
 import { cancelled, MvccError, type OrMvccError } from '../errors.ts';
 import type { Caller } from '../ports.ts';
 import { checkReadable, type RevisionState } from '../revision-state.ts';
-import type { StorePorts } from '../store-ports.ts';
+import type { StorePorts, StoreTask } from '../store-ports.ts';
 import { KeptRows } from './kept-rows.ts';
-import { type HashSpan, KvHash } from './kv-hash.ts';
-import { scanRows } from './row-scan.ts';
+import type { HashSpan } from './kv-hash.ts';
+import { type KnownRows, SpanScan } from './span-scan.ts';
 import { hashState } from './state-hash.ts';
+import type { Stretches } from './stretches.ts';
 import { SupersededFilter } from './superseded-filter.ts';
 
 /** Maximum number of stored compaction hashes. The oldest is evicted first. */
@@ -43,6 +43,12 @@ export interface StoreHash extends LocalHash {
   readonly currentRevision: Revision;
 }
 
+/** The compactor, as a hash sees it. */
+interface Compactions {
+  readonly task: StoreTask | undefined;
+  readonly stretches: Stretches | undefined;
+}
+
 export class Hashes {
   readonly #ports: StorePorts;
   readonly #revisions: RevisionState;
@@ -53,30 +59,41 @@ export class Hashes {
   /** For each queued or running request: whether it should continue. */
   readonly #requests = new Set<() => boolean>();
   readonly #queue = new SerialQueue();
-  readonly #isCompacting: () => boolean;
+  readonly #compactor: () => Compactions;
+  /** The rows above its compact revision that the last HashKV has covered. They never change. */
+  #recent: KnownRows | undefined;
   #isClosed = false;
 
-  constructor(ports: StorePorts, revisions: RevisionState, isCompacting: () => boolean) {
-    this.#isCompacting = isCompacting;
+  constructor(ports: StorePorts, revisions: RevisionState, compactor: () => Compactions) {
+    this.#compactor = compactor;
     this.#ports = ports;
     this.#revisions = revisions;
   }
 
   /**
    * The hash at `revision` (0: the current revision). Uses the stored hash of a compaction at
-   * exactly that revision, even if it has since been compacted; otherwise scans in the background.
+   * exactly that revision, even if it has since been compacted; otherwise scans, in the
+   * background, the rows of which no CRC is remembered.
    */
   async atRevision(revision: Revision, caller?: Caller): Promise<OrMvccError<StoreHash>> {
     const stored = this.#compactionHashes.find((hash) => hash.revision === revision);
-    if (stored === undefined) return this.byScan(revision, caller);
+    if (stored === undefined) return this.#request(revision, true, caller);
     return { ...stored, currentRevision: this.#revisions.current };
   }
 
-  /** Hashes the rows as they are now, even if a compaction hash is stored for `revision`. */
-  async byScan(revision: Revision, caller?: Caller): Promise<OrMvccError<StoreHash>> {
+  /** Reads and hashes the rows as they are now, even if a hash or a CRC of them is remembered. */
+  byScan(revision: Revision): Promise<OrMvccError<StoreHash>> {
+    return this.#request(revision, false, undefined);
+  }
+
+  async #request(
+    revision: Revision,
+    usesMemory: boolean,
+    caller: Caller | undefined,
+  ): Promise<OrMvccError<StoreHash>> {
     return (
       this.#checkRevision(revision) ??
-      this.#enqueue(caller, (nextSlice) => this.#hashAt(revision, nextSlice))
+      this.#enqueue(caller, (nextSlice) => this.#hashAt(revision, usesMemory, nextSlice))
     );
   }
 
@@ -118,40 +135,59 @@ export class Hashes {
 
   async #hashAt(
     revision: Revision,
+    usesMemory: boolean,
     nextSlice: () => Promise<boolean>,
   ): Promise<OrMvccError<StoreHash> | undefined> {
     // A compaction may have been applied while the request was queued.
     const error = this.#checkRevision(revision);
     if (error !== undefined) return error;
-    const { backend, buffer, index } = this.#ports;
+    const { backend, buffer } = this.#ports;
     const { current, compact } = this.#revisions;
     const span = { compactRevision: compact, revision: revision === 0 ? current : revision };
-    const hash = new KvHash(span);
+    let view: BackendView | undefined;
     try {
-      // No later compaction may remove a row before the cursor has its view.
+      // No later compaction may begin before the view exists.
       this.#readRevision = compact;
-      // During a compaction, the backend has rows that the index has already dropped.
-      const superseded =
-        compact < 0 || this.#isCompacting()
-          ? undefined
-          : await SupersededFilter.of(index, span.revision, nextSlice);
-      const kept = new KeptRows(index, span.revision, superseded);
+      const { kept, live } = await this.#askIndex(span, usesMemory, nextSlice);
       // The backend then has the whole span, and no row that a compaction has deleted.
       await buffer.flush();
-      const to = revisionKey(Math.max(0, span.revision + 1), 0);
-      const cursor = backend.scan({ bucket: Bucket.key, to, isTransient: true });
+      view = backend.view();
       this.#readRevision = span.revision;
-      const isComplete = await scanRows(cursor, nextSlice, ({ key: rowKey, value }) => {
-        const { main, sub, tombstone } = readRevisionKey(rowKey);
-        const row = { main, sub, tombstone, rowKey, value };
-        hash.add(row, () => kept.isLive(row));
-      });
-      if (!isComplete) return undefined;
+      const scan = new SpanScan(span, { backend, view, kept, nextSlice });
+      if (!(await scan.run(live, usesMemory ? this.#recent : undefined))) return undefined;
+      if (usesMemory) this.#recent = scan.recent ?? this.#recent;
+      const { value, isComparable } = scan.hash;
+      return { ...span, hash: value, currentRevision: current, isComparable };
     } finally {
       this.#readRevision = Infinity;
+      await view?.close();
     }
-    const { value, isComparable } = hash;
-    return { ...span, hash: value, currentRevision: current, isComparable };
+  }
+
+  /** Finds which rows are live at the span's revision, and of which of those the CRC is known. */
+  async #askIndex(
+    { compactRevision, revision }: HashSpan,
+    usesMemory: boolean,
+    nextSlice: () => Promise<boolean>,
+  ): Promise<{ readonly kept: KeptRows; readonly live: readonly KnownRows[] }> {
+    const { index } = this.#ports;
+    const compactor = this.#compactor();
+    const stretches = usesMemory && revision >= compactRevision ? compactor.stretches : undefined;
+    const changed = new Set(index.keylessRevisions.map((main) => stretches?.stretchOf(main)));
+    // During a compaction, the backend has rows that the index has already dropped.
+    const superseded =
+      compactRevision < 0 || compactor.task !== undefined
+        ? undefined
+        : await SupersededFilter.of(index, revision, nextSlice, (main) =>
+            changed.add(stretches?.stretchOf(main)),
+          );
+    const kept = new KeptRows(index, revision, superseded);
+    const steps = superseded && stretches?.sumIntactRuns(changed);
+    for (let step = steps?.next(); step !== undefined; step = steps?.next()) {
+      if (step.done === true) return { kept, live: step.value };
+      if (!(await nextSlice())) break;
+    }
+    return { kept, live: [] };
   }
 
   /** The error if `revision` cannot be hashed. As in etcd, negative revisions are accepted. */

@@ -66,7 +66,10 @@ export class KvHash {
     if (kept || !isAtOrBelowCompactRev) addRow(this.#crc, row);
   }
 
-  /** The same as {@link add} for each of these rows, of which all are kept and none is a tombstone. */
+  /**
+   * The same as {@link add} for each of these rows, of which all are kept and none is a tombstone.
+   * Once the hash {@link isComparable}, any rows above the compact revision qualify.
+   */
   addLive({ crc, bytes }: RowsSum): void {
     this.#crcOfAll = undefined;
     this.#crc.combine(crc, bytes);

@@ -1,17 +1,22 @@
 /**
  * Checksums of the rows that a compaction has kept, in _stretches_ of consecutive revisions. The next
- * compaction adds a stretch to its hash without reading it, unless it removes one of its rows.
+ * compaction, and a HashKV, add a stretch to their hash without reading it, unless one of its rows is superseded.
  *
  * Stretches are kept in memory only, so the first compaction of a store reads all rows.
  */
 import { combineCrc32c, RunningCrc32c } from '../../base/crc32c.ts';
 import type { Revision } from '../../base/ids.ts';
+import type { Steps } from '../../base/steps.ts';
 import type { KeyRow, RowsSum } from './kv-hash.ts';
+import type { KnownRows } from './span-scan.ts';
 
 /** Skipping fewer bytes saves less than it costs to start another scan after them. */
 const STRETCH_BYTES_MIN = 128 * 1024;
 /** In a large store, stretches grow, so that their number stays at a small multiple of this. */
 const STRETCHES_PER_STORE = 32_768;
+
+/** About a millisecond of work. */
+export const STRETCHES_PER_TURN = 512;
 
 /** All rows with main revisions from `first` to `last`. */
 export interface Stretch extends RowsSum {
@@ -96,15 +101,21 @@ export class Stretches {
 
   /** Call for each revision that the next compaction removes from the index. */
   markRemoved(main: Revision): void {
+    const stretch = this.stretchOf(main);
+    if (stretch !== undefined) stretch.hasGarbage = true;
+  }
+
+  /** The stretch that has the rows of `main`, if any has. */
+  stretchOf(main: Revision): Stretch | undefined {
     const stretches = this.#stretches;
-    if (main > (stretches.at(-1)?.last ?? -1)) return;
+    if (main > (stretches.at(-1)?.last ?? -1)) return undefined;
     let low = 0;
     for (let high = stretches.length - 1; low < high;) {
       const middle = (low + high) >>> 1;
       if ((stretches[middle] as Stretch).last < main) low = middle + 1;
       else high = middle;
     }
-    (stretches[low] as Stretch).hasGarbage = true;
+    return stretches[low];
   }
 
   /** The CRC of all rows, wherever the stretches begin. */
@@ -114,14 +125,31 @@ export class Stretches {
     return last === undefined ? 0 : combineCrc32c(this.#crcBeforeLast, last.crc, last.bytes);
   }
 
+  /** The sums of the {@link intactRuns}. Unlike those, they stay valid during the next compaction. */
+  *sumIntactRuns(excluded: ReadonlySet<Stretch | undefined>): Steps<KnownRows[]> {
+    const sums: KnownRows[] = [];
+    let count = 0;
+    for (const { from, to, stretches } of this.intactRuns(excluded)) {
+      const sum = { from, to, crc: 0, bytes: 0 };
+      for (const { crc, bytes } of stretches) {
+        sum.crc = combineCrc32c(sum.crc, crc, bytes);
+        sum.bytes += bytes;
+        if (++count % STRETCHES_PER_TURN === 0) yield;
+      }
+      sums.push(sum);
+    }
+    return sums;
+  }
+
   /** The runs that are worth skipping, by ascending revision. */
-  intactRuns(): IntactRun[] {
+  intactRuns(excluded?: ReadonlySet<Stretch | undefined>): IntactRun[] {
     this.#closeLast();
     const all = this.#stretches;
     const runs: IntactRun[] = [];
     for (let start = 0; start < all.length;) {
       let [end, bytes, rows] = [start, 0, 0];
       for (let next = all[end]; next?.hasGarbage === false; next = all[++end]) {
+        if (excluded?.has(next) === true) break;
         bytes += next.bytes;
         rows += next.rows;
       }

@@ -6,7 +6,7 @@ import type { Revision } from '../../base/ids.ts';
 import type { KeyIndex, RevisionPair } from '../key-index.ts';
 
 const BITS_PER_ROW = 2;
-/** After a peak of history, most nodes are free. They would fill the set, and cost more than lookups. */
+/** After a peak of history, most nodes are free. Visiting them would cost more than lookups. */
 const NODES_PER_ROW_MAX = 8;
 /** So few nodes cost next to nothing. */
 const NODES_MIN = 65_536;
@@ -23,18 +23,21 @@ export class SupersededFilter {
   /**
    * Has every put that was superseded at `revision`, provided that the index has all rows of the
    * backend, and is not compacted meanwhile. Undefined if it would not pay off, or if `nextSlice`
-   * resolves to false.
+   * resolves to false. `onAdd` gets the main revision of each.
    */
   static async of(
     index: KeyIndex,
     revision: Revision,
     nextSlice: () => Promise<boolean>,
+    onAdd?: (main: Revision) => void,
   ): Promise<SupersededFilter | undefined> {
     if (index.historyCapacity > NODES_MIN + NODES_PER_ROW_MAX * index.heldRevisions)
       return undefined;
     const filter = new SupersededFilter(index.heldRevisions);
     const steps = index.visitOlderRevisions((main, sub) => {
-      if (main <= revision) filter.#add(bitOf(main, sub));
+      if (main > revision) return;
+      filter.#add(bitOf(main, sub));
+      onAdd?.(main);
     });
     while (steps.next().done !== true) if (!(await nextSlice())) return undefined;
     return filter;

@@ -128,7 +128,7 @@ export class RevisionHistory {
     return this.#pages.length * PAGE_NODES;
   }
 
-  /** Visits all nodes in the order of their memory, also free ones, which keep their last revision. */
+  /** Visits all nodes in the order of their memory, also free ones, whose revision is Infinity. */
   visitNodes(visit: (main: Revision, sub: number) => void): Steps {
     return inSteps(0, this.capacity, (from, to) => {
       for (let node = from; node < to; node++) visit(this.main(node), subOf(this.tag(node)));
@@ -196,6 +196,7 @@ export class RevisionHistory {
   drop(head: HistoryNode): HistoryNode {
     const page = this.#page(head);
     const rest = page.next(head & ROW_MASK);
+    page.setMain(head & ROW_MASK, Infinity);
     page.setNext(head & ROW_MASK, this.#firstFree);
     this.#firstFree = head;
     this.#used--;
@@ -267,7 +268,10 @@ export class RevisionHistory {
     const first = this.#pages.length * PAGE_NODES;
     assert(first + PAGE_NODES < NO_NODE, 'history: node numbers must stay below NO_NODE');
     const page = new HistoryPage();
-    for (let row = 0; row < PAGE_NODES; row++) page.setNext(row, first + row + 1);
+    for (let row = 0; row < PAGE_NODES; row++) {
+      page.setMain(row, Infinity);
+      page.setNext(row, first + row + 1);
+    }
     page.setNext(PAGE_NODES - 1, NO_NODE);
     this.#firstFree = first;
     this.#pages.push(page);

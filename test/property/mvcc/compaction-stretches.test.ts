@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import * as fc from 'fast-check';
-import { Bucket } from '../../../src/base/ports/backend.ts';
+import { type BackendCursor, Bucket, type ScanOptions } from '../../../src/base/ports/backend.ts';
 import { KvHash } from '../../../src/mvcc/hash/kv-hash.ts';
 import { deleteOp, ok, putOp } from '../../support/core/mvcc/requests.ts';
 import { StoreHarness } from '../../support/core/mvcc/store-harness.ts';
@@ -89,6 +89,43 @@ describe('MVCC-I14: compactions that skip rows', () => {
       { seed: SEED, numRuns: 100 },
     );
     assert.ok(skipped.mock.callCount() > 500);
+  });
+
+  it('HashKV reads only the rows of which no CRC is remembered; a scan reads all, with the same result', async (t) => {
+    const harness = await StoreHarness.open();
+    const { store, backend } = harness.now;
+    const scan = backend.scan.bind(backend);
+    let rows = 0;
+    t.mock.method(backend, 'scan', (options: ScanOptions): BackendCursor => {
+      const cursor = scan(options);
+      const next = async (count: number) => {
+        const found = await cursor.next(count);
+        rows += found.length;
+        return found;
+      };
+      return { next, close: () => cursor.close() };
+    });
+    const rowsHashed = async (revision = 0): Promise<number[]> => {
+      rows = 0;
+      const { hash } = ok(await store.hashKv(revision));
+      const remembering = rows;
+      assert.equal(hash, ok(await store.scanHashKv(revision)).hash);
+      return [remembering, rows - remembering];
+    };
+    // Four make a stretch.
+    const value = 'v'.repeat(33_000);
+    for (let n = 0; n < 40; n++) harness.put(`k${n}`, value);
+    assert.deepEqual(await rowsHashed(), [40, 40]);
+    harness.put('k20', value);
+    assert.deepEqual(await rowsHashed(), [1, 41]);
+    assert.deepEqual(await rowsHashed(11), [10, 10]);
+    ok(harness.compact(store.currentRevision));
+    await store.compactionsSettled();
+    assert.deepEqual(await rowsHashed(), [0, 40]);
+    harness.delete('k9');
+    assert.deepEqual(await rowsHashed(), [4 + 1, 41]);
+    assert.deepEqual(await rowsHashed(), [4, 41]);
+    await harness.close();
   });
 
   it('with long values, a compaction reads only new rows and ranges with obsolete rows, but all rows after a restart', async (t) => {

@@ -136,7 +136,7 @@ describe('HashKV: concurrent operations', () => {
     const harness = await StoreHarness.open({ store: { sliceKeysMax: 2 } });
     writeGolden(harness);
     await compact(harness, 5);
-    const expected = shown(await harness.store.hashKv(8));
+    const expected = shown(await harness.store.scanHashKv(8));
     const { turns } = harness.now;
     turns.hold();
     const hashing = harness.store.hashKv(8);
@@ -170,7 +170,7 @@ describe('HashKV: concurrent operations', () => {
   it('a compaction above the revision waits until it is hashed (MVCC-I8)', async () => {
     const harness = await StoreHarness.open();
     writeGolden(harness);
-    const expected = shown(await harness.store.hashKv(6));
+    const expected = shown(await harness.store.scanHashKv(6));
     const { turns, index } = harness.now;
     const held = index.heldRevisions;
     turns.hold();
