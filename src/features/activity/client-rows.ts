@@ -1,11 +1,15 @@
 /** Sorts and groups the rows of a listing of clients. Each member does it, and then the one that was asked. */
 
 import { hostOf } from '../../base/host-of.ts';
+import { sortInSlices } from '../../base/sliced-sort.ts';
+import type { Steps } from '../../base/steps.ts';
 import { RpcError } from '../../grpc/index.ts';
 import type { ClientRow, ListClientsRequest, ListClientsResponse } from '../../pb/index.ts';
 
 const LIMIT_DEFAULT = 100;
 const LIMIT_MAX = 20_000;
+/** The rows, watch streams or leases that one step handles: a few milliseconds. */
+const STEP_ITEMS = 500;
 /** The watchers and leases that a row names; more if the request is for one connection. */
 export const detailsMax = ({ id }: ListClientsRequest): number => (id === '' ? 3 : 1000);
 
@@ -29,6 +33,14 @@ const GROUPS: ReadonlyMap<string, (row: ClientRow) => Partial<ClientRow>> = new 
   ['host', ({ address }: ClientRow): Partial<ClientRow> => ({ address: hostOf(address) })],
 ]);
 
+export function* forEachInSteps<T>(items: Iterable<T>, visit: (item: T) => void): Steps {
+  let count = 0;
+  for (const item of items) {
+    visit(item);
+    if (++count % STEP_ITEMS === 0) yield;
+  }
+}
+
 /** What each member is asked for. A group that is small at every member can be the largest in total. */
 export function requestForMembers(request: ListClientsRequest): ListClientsRequest {
   return request.group === '' ? request : { ...request, limit: LIMIT_MAX };
@@ -46,17 +58,17 @@ export function checkListing({ sort, group }: ListClientsRequest): void {
     throw new RpcError('InvalidArgument', 'unknown way to group; expected user or host');
 }
 
-/** Texts are sorted in ascending order, and numbers in descending order. */
-export function arranged(
+/** Texts are sorted in ascending order, and numbers in descending order. Rates are rounded up only after their sums. */
+export function* arranged(
   rows: readonly ClientRow[],
   request: ListClientsRequest,
-): Pick<ListClientsResponse, 'rows' | 'more'> {
+): Steps<Pick<ListClientsResponse, 'rows' | 'more'>> {
   const labelOf = GROUPS.get(request.group);
   const all =
     labelOf === undefined
       ? rows
-      : merged(
-          rows.map((row) => ({ ...row, ...labelOf(row), id: '' })),
+      : yield* merged(
+          rows.values().map((row) => ({ ...row, ...labelOf(row), id: '' })),
           (row) => JSON.stringify(labelOf(row)),
         );
   const text = TEXTS.find((name) => name === request.sort);
@@ -68,34 +80,50 @@ export function arranged(
     b.callsPerMinute - a.callsPerMinute ||
     b.bytesPerMinute - a.bytesPerMinute;
   const limit = Math.min(request.limit || LIMIT_DEFAULT, LIMIT_MAX);
-  return { rows: all.toSorted(order).slice(0, limit), more: all.length > limit };
+  const listed = (yield* sortInSlices(all, { of: (row) => row, compare: order })).slice(0, limit);
+  yield* forEachInSteps(listed, roundRates);
+  return { rows: listed, more: all.length > limit };
+}
+
+function roundRates(row: ClientRow): void {
+  // A peer's rates may be at the limits of a counter already.
+  for (const name of RATES)
+    row[name] = Math.min(Math.max(0, Math.ceil(row[name])), Number.MAX_SAFE_INTEGER);
 }
 
 /** Sums up the rows that have the same name. */
-export function merged(
-  rows: readonly ClientRow[],
+export function* merged(
+  rows: Iterable<ClientRow>,
   nameOf: (row: ClientRow) => string,
-): ClientRow[] {
-  const groups = new Map<string, ClientRow[]>();
-  for (const row of rows) {
+): Steps<ClientRow[]> {
+  const groups = new Map<string, Group>();
+  yield* forEachInSteps(rows, (row) => {
     const name = nameOf(row);
-    if (groups.get(name)?.push(row) === undefined) groups.set(name, [row]);
-  }
-  return [...groups.values()].map((group) => {
-    const sum = group.reduce(sumOf);
-    // A peer's rates may be at the limits of a counter already.
-    for (const name of RATES)
-      sum[name] = Math.min(Math.max(0, Math.ceil(sum[name])), Number.MAX_SAFE_INTEGER);
-    return { ...sum, method: topMethod(group) };
+    const group = groups.get(name);
+    if (group === undefined) return void groups.set(name, { sum: row, calls: undefined });
+    group.calls = addCalls(group.calls ?? addCalls(new Map(), group.sum), row);
+    group.sum = sumOf(group.sum, row);
   });
+  const sums: ClientRow[] = [];
+  yield* forEachInSteps(groups.values(), ({ sum, calls }) => {
+    if (calls !== undefined) sum.method = [...calls].sort((a, b) => b[1] - a[1])[0]?.[0] ?? '';
+    sums.push(sum);
+  });
+  return sums;
+}
+
+interface Group {
+  sum: ClientRow;
+  /** The calls of each method; undefined while the group has one row. */
+  calls: Map<string, number> | undefined;
 }
 
 /** Counts all calls of a row for its most called method. */
-function topMethod(rows: readonly ClientRow[]): string {
-  const calls = new Map<string, number>();
-  for (const { method, callsPerMinute } of rows)
-    if (method !== '') calls.set(method, (calls.get(method) ?? 0) + callsPerMinute);
-  return [...calls].sort((a, b) => b[1] - a[1])[0]?.[0] ?? '';
+function addCalls(
+  calls: Map<string, number>,
+  { method, callsPerMinute }: ClientRow,
+): Map<string, number> {
+  return method === '' ? calls : calls.set(method, (calls.get(method) ?? 0) + callsPerMinute);
 }
 
 function sumOf(a: ClientRow, b: ClientRow): ClientRow {

@@ -1,11 +1,12 @@
 /** Lists the clients of this member: the connections of all threads, with their watchers and leases. */
 
 import { hostOf } from '../../base/host-of.ts';
+import { runInTurns, type Steps } from '../../base/steps.ts';
 import type { LeaseRenewers, Renewer } from '../../member/api/lease-renewers.ts';
 import type { OpenCalls } from '../../member/api/open-calls.ts';
 import type { MemberView } from '../../member/runtime/member-view.ts';
 import { ClientRow, type ListClientsRequest, type ListClientsResponse } from '../../pb/index.ts';
-import { arranged, detailsMax, merged } from './client-rows.ts';
+import { arranged, detailsMax, forEachInSteps, merged } from './client-rows.ts';
 
 const KEY_BYTES_MAX = 128;
 
@@ -22,29 +23,38 @@ export async function localClients(
   request: ListClientsRequest,
   ports: LocalClientsPorts,
 ): Promise<ListClientsResponse> {
-  const rows = merged(
-    await ports.connections(),
+  const steps = listing(await ports.connections(), request, ports);
+  return runInTurns(steps, () => ports.member.store.yieldTurn());
+}
+
+function* listing(
+  connections: readonly ClientRow[],
+  request: ListClientsRequest,
+  ports: LocalClientsPorts,
+): Steps<ListClientsResponse> {
+  const rows = yield* merged(
+    connections,
     ({ id, address, user, certificate, agent, protocol }) =>
       id || JSON.stringify([address, user, certificate, agent, protocol]),
   );
   const open = new Map(rows.map((row) => [row.id, row]));
-  addWatchers(open, detailsMax(request), ports);
-  const renewing = addLeases(rows, request, ports);
+  yield* addWatchers(open, detailsMax(request), ports);
+  const renewing = yield* addLeases(rows, request, ports);
   const wanted = (request.lease === 0n ? rows : renewing).filter(({ id }) =>
     [id, ''].includes(request.id),
   );
   for (const row of wanted) row.member = ports.name;
-  return { ...arranged(wanted, request), notAsked: [] };
+  return { ...(yield* arranged(wanted, request)), notAsked: [] };
 }
 
 function addWatchers(
   open: ReadonlyMap<string, ClientRow>,
   listedMax: number,
   { calls, member }: LocalClientsPorts,
-): void {
-  for (const [{ connection }, watch] of calls.watches) {
+): Steps {
+  return forEachInSteps(calls.watches, ([{ connection }, watch]) => {
     const row = connection === undefined ? undefined : open.get(connection);
-    if (row === undefined) continue;
+    if (row === undefined) return;
     row.watchers += watch.watchers;
     const listed = watch
       .list(listedMax, member.store.currentRevision)
@@ -57,15 +67,15 @@ function addWatchers(
       .sort((a, b) => b.lag - a.lag)
       .slice(0, listedMax);
     row.lag = row.firstWatchers[0]?.lag ?? 0;
-  }
+  });
 }
 
 /** Returns the rows that have renewed a lease. A client that has long been gone gets a new one. */
-function addLeases(
+function* addLeases(
   rows: ClientRow[],
   request: ListClientsRequest,
   { renewers, member }: LocalClientsPorts,
-): ClientRow[] {
+): Steps<ClientRow[]> {
   const clientOf = (address: string, user = ''): string => JSON.stringify([hostOf(address), user]);
   // Of the closed connections of a host and user, only those that mostly renew can have done so.
   const candidates = rows.filter(({ id, method }) => id !== '' || method === 'LeaseKeepAlive');
@@ -79,15 +89,15 @@ function addLeases(
     return row;
   };
   const nowMs = member.clock.monotonicMs();
-  for (const [id, renewer] of renewers.all) {
-    if (request.lease !== 0n && id !== request.lease) continue;
-    const agoMs = Math.round(nowMs - renewer.renewedMs);
+  yield* forEachInSteps(renewers.all, ([id, renewer]) => {
+    if (request.lease !== 0n && id !== request.lease) return;
+    const agoMs = Math.max(0, Math.round(nowMs - renewer.renewedMs));
     // The lease has outlived that renewal, so its client has moved to another member.
     const isOutdated = agoMs > 1000 * renewer.ttlS;
-    if (isOutdated && request.lease === 0n) continue;
+    if (isOutdated && request.lease === 0n) return;
     const row = rowOf(renewer);
     row.renewedMs = row.leases++ === 0 ? agoMs : Math.min(row.renewedMs, agoMs);
     if (row.firstLeases.length < detailsMax(request)) row.firstLeases.push(id);
-  }
+  });
   return rows.filter(({ leases }) => leases > 0);
 }

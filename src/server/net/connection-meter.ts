@@ -126,13 +126,13 @@ export class ConnectionMeter implements CallMeter {
     for (const [path, calls] of other.#methods) this.#addCalls(path, calls);
   }
 
-  /** `sampleAgeMs` is the time since the current sample began. */
+  /** `sampleAgeMs` is the time since the current sample began. The rates are not rounded, since they may be summed up. */
   row(nowMs: number, sampleAgeMs: number): ClientRow {
     const { calls, errors, bytes, closed } = this.#total();
     const ageMs = Math.round(nowMs - this.sinceMs);
     // A young connection has had less than a minute, but a single call is no high rate.
     const periodMs = Math.max(SAMPLE_MS, Math.min(ageMs, (SAMPLES - 1) * SAMPLE_MS + sampleAgeMs));
-    const perMinute = (count: number): number => Math.ceil((60_000 * count) / periodMs);
+    const perMinute = (count: number): number => (60_000 * count) / periodMs;
     this.#switchTo(this.#lastPath);
     // In a tie the later method wins, since the first is often a login.
     const [top] = [...this.#methods].reverse().sort((a, b) => b[1] - a[1]);

@@ -7,12 +7,16 @@ import type { Duplex } from 'node:stream';
 import { hostOf } from '../../base/host-of.ts';
 import type { Clock } from '../../base/ports/clock.ts';
 import type { Scheduler, Timer } from '../../base/ports/scheduler.ts';
+import type { Steps } from '../../base/steps.ts';
 import type { ClientRow } from '../../pb/index.ts';
 import { ConnectionMeter, SAMPLE_MS } from './connection-meter.ts';
 import type { ConnectionOrigin } from './connection-origin.ts';
 
 /** Beyond this many clients, closed connections are summed up in one row. */
 export const CLOSED_CLIENTS_MAX = 1000;
+
+/** The rows of a listing that are made, or passed between threads, in one turn. */
+export const SLICE_ROWS = 500;
 
 export interface ConnectionTablePorts {
   readonly clock: Pick<Clock, 'monotonicMs'>;
@@ -52,12 +56,18 @@ export class ConnectionTable {
     return { ...origin, meter };
   }
 
-  rows(): ClientRow[] {
-    const nowMs = this.#ports.clock.monotonicMs();
-    const sampleAgeMs = Math.min(SAMPLE_MS, nowMs - this.#sampledMs);
-    return [...this.#open.keys(), ...this.#closed.values()].map((meter) =>
-      meter.row(nowMs, sampleAgeMs),
-    );
+  /** The rows of the connections that it has at the first step. */
+  *rows(): Steps<ClientRow[]> {
+    const meters = [...this.#open.keys(), ...this.#closed.values()];
+    const rows: ClientRow[] = [];
+    for (;;) {
+      const nowMs = this.#ports.clock.monotonicMs();
+      const sampleAgeMs = Math.min(SAMPLE_MS, nowMs - this.#sampledMs);
+      for (const meter of meters.slice(rows.length, rows.length + SLICE_ROWS))
+        rows.push(meter.row(nowMs, sampleAgeMs));
+      if (rows.length === meters.length) return rows;
+      yield;
+    }
   }
 
   /** Destroys the connection, if this table has it. */

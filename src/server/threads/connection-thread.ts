@@ -85,6 +85,8 @@ export class ConnectionThread {
   /** One resolver per `count` message in flight; the thread responds in order. */
   readonly #countWaiters: (() => void)[] = [];
   readonly #listWaiters: ((rows: ClientRow[]) => void)[] = [];
+  /** The rows so far for the first of them. */
+  readonly #listedRows: ClientRow[] = [];
   /** Connections that stay on the main thread, unread, until the thread is running. */
   readonly #heldSockets: (readonly [socket: Socket, point: number])[] = [];
   #phase: Phase = 'starting';
@@ -231,8 +233,10 @@ export class ConnectionThread {
       case 'counts':
         onCounts(message.counts, message.reads);
         return this.#countWaiters.shift()?.();
+      case 'rows':
+        return void this.#listedRows.push(...message.rows);
       case 'listed':
-        return this.#listWaiters.shift()?.(message.rows);
+        return this.#listWaiters.shift()?.(this.#listedRows.splice(0));
       case 'http': {
         const socket = new PortSocket(message.port);
         setOrigin(socket, connections.add(socket, message.origin, message.id));

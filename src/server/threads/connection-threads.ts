@@ -3,7 +3,8 @@
  * with the fewest. A connection never moves afterwards, because its TLS state cannot.
  */
 import type { Socket } from 'node:net';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
+import { runInTurns } from '../../base/steps.ts';
 import { SharedMessages } from '../../grpc/index.ts';
 import type { Config } from '../../member/config/config.ts';
 import type { Member } from '../../member/runtime/member.ts';
@@ -123,7 +124,7 @@ export class ConnectionThreads implements ClientThreads {
   /** The client connections of all threads, including the main thread. */
   async list(): Promise<ClientRow[]> {
     const listed = await Promise.all(this.#threads.map((thread) => thread.list()));
-    return [...this.#ports.connections.rows(), ...listed.flat()];
+    return (await runInTurns(this.#ports.connections.rows(), nextTurn)).concat(...listed);
   }
 
   /** Destroys a client connection, on whichever thread it is. */

@@ -3,12 +3,15 @@
  * thread, but listens on nothing: its sockets are passed to it. Its service table consists of the
  * two fast paths and the relay to the main thread.
  */
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { MessageChannel, workerData } from 'node:worker_threads';
 import { REPEATED_LINES_MAX } from '../../base/bounded-log.ts';
 import { type Chunks, lengthOf } from '../../base/chunks.ts';
 import { messageOf } from '../../base/error-text.ts';
 import { guardedScheduler } from '../../base/guarded.ts';
 import type { LineLevel, LogFields, Logger } from '../../base/ports/logger.ts';
+import { SerialQueue } from '../../base/serial-queue.ts';
+import { runInTurns } from '../../base/steps.ts';
 import { CallCounters, CallForwarder, GrpcServer } from '../../grpc/index.ts';
 import { MemoryBudget } from '../../http2/index.ts';
 import { ClientRequests } from '../../member/api/client-requests.ts';
@@ -21,7 +24,7 @@ import { RequestMeters } from '../../member/meters/request-meters.ts';
 import { SharedStatus } from '../../member/runtime/state/thread-mirror.ts';
 import { HttpAccess } from '../http/http-access.ts';
 import { JsonGateway } from '../http/json/json-gateway.ts';
-import { ConnectionTable } from '../net/connection-table.ts';
+import { ConnectionTable, SLICE_ROWS } from '../net/connection-table.ts';
 import { ListeningPorts } from '../net/listening-ports.ts';
 import { ServerTls } from '../net/tls/server-tls.ts';
 import { flushLogs } from '../platform/logging/last-lines.ts';
@@ -86,6 +89,8 @@ const grpc = new GrpcServer(threadTable(reads, config, fastPathPorts), config, {
 const held = new MemoryBudget(config.memory.shares.clientBuffers, data.held, data.number);
 const ports = new ListeningPorts(config, logger, held);
 const connections = new ConnectionTable({ clock, scheduler });
+/** The main thread expects the responses to `list` in order. */
+const listings = new SerialQueue();
 
 collectGarbagePeriodically();
 collectNearLimit();
@@ -131,7 +136,7 @@ function handle(message: Exclude<ToThread, { kind: 'socket' }>): void {
       // Deferred, because calls that completed in this turn are measured at its end.
       return scheduler.defer(sendCounts);
     case 'list':
-      return send({ kind: 'listed', rows: connections.rows() });
+      return void listings.run(sendRows).catch((error: unknown) => logger.contained('task', error));
     case 'disconnect':
       return connections.close(message.id);
     case 'reload':
@@ -140,6 +145,19 @@ function handle(message: Exclude<ToThread, { kind: 'socket' }>): void {
       return ports.stopAccepting();
     case 'close':
       return void close(message.graceMs);
+  }
+}
+
+/** In parts, since the main thread needs a long turn to deserialize a long message. */
+async function sendRows(): Promise<void> {
+  try {
+    const rows = await runInTurns(connections.rows(), nextTurn);
+    while (rows.length > 0) {
+      send({ kind: 'rows', rows: rows.splice(0, SLICE_ROWS) });
+      await nextTurn();
+    }
+  } finally {
+    send({ kind: 'listed' });
   }
 }
 

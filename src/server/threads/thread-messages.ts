@@ -36,7 +36,7 @@ export interface ConnectionThreadData {
   readonly connections: Int32Array;
 }
 
-/** Each `count` gets one `counts` in response, `list` gets `listed`, and `close` gets `closed`. */
+/** Each `count` gets one `counts` in response, `list` gets any number of `rows` and then `listed`, and `close` gets `closed`. */
 export type ToThread =
   | { readonly kind: 'socket'; readonly socket: Socket; readonly point: number }
   | { readonly kind: 'count' }
@@ -53,7 +53,8 @@ export type ToThread =
  */
 export type FromThread =
   | { readonly kind: 'counts'; readonly counts: ThreadCounts; readonly reads: number }
-  | { readonly kind: 'listed'; readonly rows: ClientRow[] }
+  | { readonly kind: 'rows'; readonly rows: ClientRow[] }
+  | { readonly kind: 'listed' }
   | {
       readonly kind: 'http';
       readonly port: MessagePort;

@@ -1,9 +1,10 @@
 /** Serves the Activity service, and this member's part of it to the other members. */
 import { randomBytes } from 'node:crypto';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import { EMPTY_BYTES } from '../../../base/bytes.ts';
 import { messageOf } from '../../../base/error-text.ts';
 import { SerialQueue } from '../../../base/serial-queue.ts';
+import { runInTurns } from '../../../base/steps.ts';
 import { RpcError } from '../../../grpc/index.ts';
 import { type ServiceEntry, unary } from '../../../member/api/decoded-request.ts';
 import { unexpectedFailure } from '../../../member/api/rpc-errors.ts';
@@ -108,10 +109,8 @@ class Activity {
       ListClientsRequest.encode(requestForMembers(request)),
       (body, from) => decodeResponse(from, ListClientsResponse, body),
     );
-    const { rows, more } = arranged(
-      lists.flatMap((list) => list.rows),
-      request,
-    );
+    const all = lists.flatMap((list) => list.rows);
+    const { rows, more } = await runInTurns(arranged(all, request), nextTurn);
     return { rows, more: more || lists.some((list) => list.more), notAsked };
   }
 

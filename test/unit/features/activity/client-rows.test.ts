@@ -1,10 +1,16 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { arranged, requestForMembers } from '../../../../src/features/activity/client-rows.ts';
+import { runSteps } from '../../../../src/base/steps.ts';
+import {
+  arranged as arrangedInSteps,
+  requestForMembers,
+} from '../../../../src/features/activity/client-rows.ts';
 import { ClientRow, ListClientsRequest } from '../../../../src/pb/index.ts';
 
 const row = (address: string, callsPerMinute: number, periodMs = 60_000) =>
   ClientRow.create({ address, callsPerMinute, periodMs, method: 'Range' });
+const arranged = (...given: Parameters<typeof arrangedInSteps>) =>
+  runSteps(arrangedInSteps(...given));
 const byHost = ListClientsRequest.create({ group: 'host', limit: 1 });
 
 it('a host that is second at every member can be the first in total', () => {
@@ -27,4 +33,12 @@ it('a sum of rates stays within the range of a counter', () => {
     arranged([row('a:1', rate), row('a:2', rate)], byHost).rows[0]?.callsPerMinute;
   assert.equal(sumOf(Number.MAX_SAFE_INTEGER), Number.MAX_SAFE_INTEGER);
   assert.equal(sumOf(-Number.MAX_SAFE_INTEGER), 0);
+});
+
+it('many quiet connections -> their rates are summed up in steps, and rounded once', () => {
+  const rows = Array.from({ length: 10_000 }, (_, at) => row(`a:${at}`, 1.25));
+  assert.ok([...arrangedInSteps(rows, byHost)].length >= 10);
+  const [sum] = arranged(rows, byHost).rows;
+  assert.deepEqual([sum?.callsPerMinute, sum?.method], [12_500, 'Range']);
+  assert.equal(arranged(rows, ListClientsRequest.create({})).rows[0]?.callsPerMinute, 2);
 });

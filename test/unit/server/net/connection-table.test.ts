@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { EventEmitter } from 'node:events';
 import { describe, it } from 'node:test';
+import { runSteps } from '../../../../src/base/steps.ts';
 import {
   CLOSED_CLIENTS_MAX,
   ConnectionTable,
@@ -42,11 +43,20 @@ describe('the table of connections', () => {
   it('rates and the method are those of the last minute', () => {
     const { table, connect, passSeconds } = tableOf();
     const { call } = connect();
-    const row = () => table.rows().map(({ callsPerMinute, method }) => [callsPerMinute, method]);
+    const row = () =>
+      runSteps(table.rows()).map(({ callsPerMinute, method }) => [callsPerMinute, method]);
     passSeconds(25, () => [call(), call(), call('Put')]);
     assert.deepEqual(row(), [[180, 'Range']]);
     passSeconds(70, () => call('Put'));
     assert.deepEqual(row(), [[60, 'Put']]);
+  });
+
+  it('a rate is not rounded, which would double the sum for quiet connections', () => {
+    const { table, connect, passSeconds } = tableOf();
+    const { call } = connect();
+    passSeconds(64, () => undefined);
+    call();
+    assert.equal(runSteps(table.rows())[0]?.callsPerMinute, 60 / 50);
   });
 
   it('ACTIVITY-I2: a churn of clients has bounded rows, which go after a minute, and so does the timer', () => {
@@ -59,7 +69,7 @@ describe('the table of connections', () => {
       close();
       call();
     }
-    const closed = table.rows().filter(({ id }) => id === '');
+    const closed = runSteps(table.rows()).filter(({ id }) => id === '');
     assert.equal(closed.length, CLOSED_CLIENTS_MAX + 1);
     assert.equal(
       closed.reduce((sum, row) => sum + row.closedConnections, 0),
@@ -67,6 +77,6 @@ describe('the table of connections', () => {
     );
     assert.equal(Math.max(...closed.map(({ agent }) => agent.length)), 128);
     passSeconds(60);
-    assert.deepEqual([table.rows().length, time.tick], [1, undefined]);
+    assert.deepEqual([runSteps(table.rows()).length, time.tick], [1, undefined]);
   });
 });
