@@ -71,6 +71,12 @@ export class Server {
     return index + valueCache + raft.logBytes;
   }
 
+  /** The client connections of all threads. The main thread has their watchers. */
+  get connections(): number {
+    const { listeners, services } = this.#served;
+    return listeners.connections + services.threads.connections;
+  }
+
   get access(): BoundPoints & { readonly isAuthEnabled: boolean } {
     const { listeners, member } = this.#served;
     return { ...listeners.bound, isAuthEnabled: member.auth.isEnabled };

@@ -92,7 +92,10 @@ const connections = new ConnectionTable({ clock, scheduler });
 /** The main thread expects the responses to `list` in order. */
 const listings = new SerialQueue();
 
-collectGarbagePeriodically();
+collectGarbagePeriodically(undefined, () => ({
+  liveBytes: 0,
+  connections: Atomics.load(data.connections, 0),
+}));
 collectNearLimit();
 void serve();
 

@@ -12,11 +12,18 @@ export const GARBAGE_BYTES_MIN: number = 8 * MIB;
 /** Compiled code and reused buffers stay below this, and never become garbage. */
 const WARM_UP_BYTES = 24 * MIB;
 
+/** So many closed connections leave about {@link GARBAGE_BYTES_MIN} behind. */
+const CLOSED_CONNECTIONS_MIN = 500;
+/** One collection leaves a few objects in every page of the heap. Each further one moves up to 4 MB of them together. */
+const COMPACTING_COLLECTIONS = 4;
+
 export interface ThreadMemory {
   readonly heapBytes: number;
   readonly bufferBytes: number;
   /** The part of both that caches and indexes are known to use. */
   readonly liveBytes: number;
+  /** The open connections for which the thread holds memory. */
+  readonly connections: number;
 }
 
 export class GarbageEstimate {
@@ -25,16 +32,20 @@ export class GarbageEstimate {
   #lowestSinceGcBytes = Infinity;
   #lowestBeforeGcBytes = Infinity;
   #quietChecks = 0;
+  /** The most connections since many have last closed. */
+  #connectionsMax = 0;
+  #collectionsDue = 0;
 
   constructor(urgentBytes: number) {
     this.#urgentBytes = urgentBytes;
   }
 
   /** To be called once a second, except during a collection. If it returns true, the caller must collect. */
-  check({ heapBytes, bufferBytes, liveBytes }: ThreadMemory): boolean {
+  check({ heapBytes, bufferBytes, liveBytes, connections }: ThreadMemory): boolean {
     const bytes = heapBytes + bufferBytes - liveBytes;
     this.#lowestBytes = Math.min(this.#lowestBytes, bytes);
     this.#lowestSinceGcBytes = Math.min(this.#lowestSinceGcBytes, bytes);
+    this.#connectionsMax = Math.max(this.#connectionsMax, connections);
     if (++this.#quietChecks < QUIET_CHECKS_MIN) return false;
     const isLate = this.#quietChecks >= QUIET_CHECKS_MAX;
     const grownBytes = bytes - this.#lowestSinceGcBytes;
@@ -43,10 +54,19 @@ export class GarbageEstimate {
     // The response that caused the last collection may still have been in flight.
     const survivedBytes = isLate ? 0 : this.#lowestSinceGcBytes - this.#lowestBeforeGcBytes;
     const bytesMin = Math.max(isLate ? GARBAGE_BYTES_MIN : this.#urgentBytes, heapBytes / 2);
-    if (Math.max(grownBytes, unexplainedBytes, survivedBytes) < bytesMin) return false;
+    if (isLate) this.#checkConnections(connections);
+    if (this.#collectionsDue > 0) this.#collectionsDue--;
+    else if (Math.max(grownBytes, unexplainedBytes, survivedBytes) < bytesMin) return false;
     this.#lowestBeforeGcBytes = this.#lowestSinceGcBytes;
     this.#lowestSinceGcBytes = Infinity;
     this.#quietChecks = 0;
     return true;
+  }
+
+  /** What connections leave behind is spread over the threads, in each of which it looks like a warm-up. */
+  #checkConnections(open: number): void {
+    if (this.#connectionsMax - open < Math.max(CLOSED_CONNECTIONS_MIN, open)) return;
+    this.#connectionsMax = open;
+    this.#collectionsDue = COMPACTING_COLLECTIONS;
   }
 }

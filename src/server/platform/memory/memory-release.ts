@@ -8,7 +8,7 @@ import { getHeapStatistics } from 'node:v8';
 import vm from 'node:vm';
 import { libcFunction } from '../libc.ts';
 import { shareInterval } from '../shared-intervals.ts';
-import { GARBAGE_BYTES_MIN, GarbageEstimate } from './garbage-estimate.ts';
+import { GARBAGE_BYTES_MIN, GarbageEstimate, type ThreadMemory } from './garbage-estimate.ts';
 
 const MALLOC_TRIM = 'int malloc_trim(size_t)';
 const BUFFER_SWEEP_MS = 50;
@@ -49,17 +49,20 @@ export function avoidHugePages(): void {
   process.env['MIMALLOC_ALLOW_THP'] ??= '0';
 }
 
-/** To be called once in each thread that serves requests. See `ThreadMemory` for `liveBytes`. */
+export type KnownMemory = Pick<ThreadMemory, 'liveBytes' | 'connections'>;
+
+/** To be called once in each thread that serves requests. `known` tells what it is using. */
 export function collectGarbagePeriodically(
   urgentBytes: number = GARBAGE_BYTES_MIN,
-  liveBytes = (): number => 0,
+  known = (): KnownMemory => ({ liveBytes: 0, connections: 0 }),
 ): void {
   const estimate = new GarbageEstimate(urgentBytes);
   let isCollecting = false;
   const check = (): void => {
     if (isCollecting) return;
     const { used_heap_size: heapBytes, external_memory: bufferBytes } = getHeapStatistics();
-    isCollecting = estimate.check({ heapBytes, bufferBytes, liveBytes: liveBytes() });
+    const { liveBytes, connections } = known();
+    isCollecting = estimate.check({ heapBytes, bufferBytes, liveBytes, connections });
     // If Node.js lacks this API, rely on V8's automatic GC.
     if (isCollecting)
       collect().then(

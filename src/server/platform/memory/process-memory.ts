@@ -11,6 +11,7 @@ import { collectNearLimit, setMemoryLimit } from './limit-collector.ts';
 import {
   avoidHugePages,
   collectGarbagePeriodically,
+  type KnownMemory,
   MAIN_THREAD_GARBAGE_BYTES,
   releaseStartMemory,
   trimMallocPeriodically,
@@ -35,7 +36,7 @@ export class ProcessMemory {
   readonly #defaultFlags = setTimeout(letHeapGrow, DEFAULT_FLAGS_DELAY_MS).unref();
 
   /** Sets the process up for the member that `start` starts. `start` may load the checksum addon. */
-  async forMember<Member extends { readonly liveBytes: number }>(
+  async forMember<Member extends KnownMemory>(
     { dataDir, memory }: Config,
     logger: Logger,
     start: () => Promise<Member>,
@@ -54,7 +55,10 @@ export class ProcessMemory {
     });
     limitYoungGeneration(memory.shares.youngGeneration, flagsDue);
     let member: Member | undefined;
-    collectGarbagePeriodically(MAIN_THREAD_GARBAGE_BYTES, () => member?.liveBytes ?? 0);
+    collectGarbagePeriodically(
+      MAIN_THREAD_GARBAGE_BYTES,
+      () => member ?? { liveBytes: 0, connections: 0 },
+    );
     setMemoryLimit(memory.limitBytes);
     collectNearLimit();
     member = await start();
