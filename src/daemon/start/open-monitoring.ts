@@ -4,8 +4,9 @@ import type { Config } from '../../member/config/config.ts';
 import { comparisonReport } from '../../member/runtime/etcd-comparison/comparison-report.ts';
 import { memberHealth } from '../../server/http/health.ts';
 import { certificateSeries } from '../../server/metrics-page/certificate-series.ts';
+import { limitSeries } from '../../server/metrics-page/limit-series.ts';
 import { memberMetrics } from '../../server/metrics-page/member-metrics.ts';
-import { limitSeries, reloadSeries } from '../../server/metrics-page/reload-series.ts';
+import { reloadSeries } from '../../server/metrics-page/reload-series.ts';
 import type { ClientServices } from './client-services.ts';
 import type { Features } from './features.ts';
 import type { Joined } from './member.ts';
@@ -48,9 +49,9 @@ export function openMonitoring(
         threads.metrics,
         { refresh: () => certificates.refresh(), series: certificateSeries(certificates) },
         { series: features.all.flatMap((feature) => feature.metrics ?? []) },
-        {
-          series: reloadsFiles(config) ? [limitSeries(limits), ...reloadSeries(autoReload)] : [],
-        },
+        ...(reloadsFiles(config)
+          ? [limitSeries(limits), { series: reloadSeries(autoReload) }]
+          : []),
       ],
     }),
   };

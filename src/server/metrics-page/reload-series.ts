@@ -1,15 +1,5 @@
-/** The metrics of the settings that can change at run time: rate limits and reloads. */
-import type { Limits } from '../../member/api/limits/limits.ts';
+/** The metrics of configuration reloads. */
 import { counterByLabel, gauge, type Series } from './series.ts';
-
-export function limitSeries(limits: Limits): Series {
-  return counterByLabel(
-    'etcd_ts_limit_refusals_total',
-    'Total number of requests that were rejected by each rate limit.',
-    'limit',
-    () => Object.fromEntries(limits.status().map(({ rule, rejected }) => [rule.name, rejected])),
-  );
-}
 
 export interface ReloadMeters {
   readonly results: { applied: number; failed: number };

@@ -180,8 +180,16 @@ groups:
         labels:
           severity: info
         annotations:
-          summary: A rate limit keeps rejecting requests.
+          summary: A quota, rate limit or cap keeps rejecting requests.
           description: On {{ $labels.instance }}, the rule "{{ $labels.limit }}" rejects {{ $value | humanize }} requests per second.
+      - alert: EtcdTsPrefixQuotaNearlyFull
+        expr: etcd_ts_limit_used{measure=~"max-bytes|max-keys"} / etcd_ts_limit_maximum >= 0.8
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: A prefix has used 80% of its quota.
+          description: On {{ $labels.instance }}, the rule "{{ $labels.limit }}" is at {{ $value | humanizePercentage }} of its {{ $labels.measure }}. Delete keys, compact, or raise it.
       # The second metric postpones the alert for a short-lived certificate.
       - alert: EtcdTsCertificateExpiring
         expr: >-

@@ -10,7 +10,8 @@ import { backupSeries } from '../../../../src/features/backup/wiring/backup-seri
 import type { SelfHealing } from '../../../../src/features/self-healing/self-healing.ts';
 import { selfHealingSeries } from '../../../../src/features/self-healing/wiring/self-healing-series.ts';
 import type { Limits } from '../../../../src/member/api/limits/limits.ts';
-import { limitSeries, reloadSeries } from '../../../../src/server/metrics-page/reload-series.ts';
+import { limitSeries } from '../../../../src/server/metrics-page/limit-series.ts';
+import { reloadSeries } from '../../../../src/server/metrics-page/reload-series.ts';
 import { OWN, SERVED } from '../../../support/metrics/expected-metrics.ts';
 import { ROOT } from '../../../support/project.ts';
 
@@ -30,7 +31,7 @@ const RULES = (parse(textOf('contrib/helm/etcd-ts/files/alerts.yaml')) as RuleFi
 const OPTIONAL = [
   ...backupSeries({} as Backups),
   ...selfHealingSeries({} as SelfHealing),
-  limitSeries({} as Limits),
+  ...limitSeries({} as Limits).series,
   ...reloadSeries({ results: { applied: 0, failed: 0 }, waiting: [] }),
 ].map(({ name }) => name);
 
