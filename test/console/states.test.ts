@@ -8,7 +8,18 @@ import { ConsoleMember } from '../support/console/console-member.ts';
 import { Visitor } from '../support/console/visitor.ts';
 import { ROOT } from '../support/project.ts';
 
-const PAGES = ['cluster', 'keys', 'live', 'leases', 'clients', 'access', 'usage', 'care', 'charts'];
+const PAGES = [
+  'cluster',
+  'keys',
+  'live',
+  'leases',
+  'clients',
+  'limits',
+  'access',
+  'usage',
+  'care',
+  'charts',
+];
 const WITH_DATA = [
   'cluster',
   'keys',
@@ -66,6 +77,7 @@ describe('the states of all pages', () => {
         keys: 'Create a key',
         live: 'Watching.',
         leases: 'No leases.',
+        limits: 'No rules.',
         access: 'None yet.',
         care: 'Revisions 1 to 1',
       });

@@ -58,6 +58,8 @@ export function openFeatures(joined: Joined, services: ClientServices): Features
   const activity = openActivity(host, {
     calls: services.calls,
     renewers: services.renewers,
+    callers: services.callers,
+    limits: services.limits,
     connections: () => threads.list(),
     closeConnection: (id) => threads.disconnect(id),
     beginAuditFile: (line) => services.beginAuditFile(line),

@@ -1,11 +1,9 @@
 import { CommandError, ExitCode } from '../../cli/cobra/flag.ts';
-import { RpcError } from '../../grpc/index.ts';
 import { ActivityService, type ListClientsRequest } from '../../pb/index.ts';
-import type { Session } from '../../server/client/session.ts';
-import { CLIENT_FLAGS, clientOptions } from './client-flags.ts';
+import { withActivity } from './activity-calls.ts';
+import { CLIENT_FLAGS } from './client-flags.ts';
 import { clientsJson, clientsText } from './clients-formats.ts';
 import { type Command, type CommandCall, exactly } from './command.ts';
-import { MemberSessions } from './member-sessions.ts';
 import { unsupportedFormat } from './printer.ts';
 
 const { ListClients, CloseClient } = ActivityService.methods;
@@ -14,6 +12,7 @@ const FORMATS = new Map([
   ['table', clientsText],
   ['json', clientsJson],
 ]);
+const UNSUPPORTED = 'this member does not list its clients: it runs etcd, or etcd-ts before 0.12';
 const CLEAR_SCREEN = '\x1b[H\x1b[2J';
 
 const closeCommand: Command = {
@@ -24,7 +23,7 @@ const closeCommand: Command = {
   commands: [],
   validateArgs: exactly(1),
   run: (call) =>
-    withActivity(call, async (ask) => {
+    withActivity(call, UNSUPPORTED, async (ask) => {
       const {
         args: [id = ''],
         flags,
@@ -88,7 +87,7 @@ export const clientsCommand: Command = {
     const request = listingOf(call);
     const intervalMs = flags.ms('refresh');
     const redraws = intervalMs > 0 && format === clientsText;
-    await withActivity(call, async (ask) => {
+    await withActivity(call, UNSUPPORTED, async (ask) => {
       for (;;) {
         const text = format(await ask((session) => session.call(ListClients, request)));
         print(redraws ? CLEAR_SCREEN + text : text);
@@ -113,24 +112,4 @@ function listingOf({ flags }: CommandCall): ListClientsRequest {
     id: flags.text('id'),
     lease: BigInt.asIntN(64, BigInt(`0x0${lease}`)),
   };
-}
-
-type Ask = <T>(call: (session: Session) => Promise<T>) => Promise<T>;
-
-/** `ask` uses the first endpoint that serves the call, so etcd members may be among them. */
-async function withActivity(call: CommandCall, use: (ask: Ask) => Promise<void>): Promise<void> {
-  using sessions = new MemberSessions({
-    ...(await clientOptions(call)),
-    metadata: { 'user-agent': 'etcdutl-ts' },
-  });
-  try {
-    await use((request) => sessions.atAny(request));
-  } catch (error) {
-    if (!(error instanceof RpcError && error.code === 'Unimplemented')) throw error;
-    throw new CommandError(
-      'this member does not list its clients: it runs etcd, or etcd-ts before 0.12',
-      ExitCode.error,
-      'add a member that runs etcd-ts to --endpoints',
-    );
-  }
 }

@@ -13,6 +13,7 @@ import { diffCommand } from './diff.ts';
 import { downgradeCommand } from './downgrade.ts';
 import { hashkvCommand } from './hashkv.ts';
 import { historyCommand } from './history.ts';
+import { limitsCommand } from './limits.ts';
 import { memberReplaceCommand } from './member-replace.ts';
 import { migrateCommand } from './migrate.ts';
 import { FORMATS } from './printer.ts';
@@ -93,6 +94,7 @@ export const ROOT: Command = {
     hashkvCommand,
     help,
     historyCommand,
+    limitsCommand,
     member,
     migrateCommand,
     restoreCommand,

@@ -334,6 +334,15 @@ export const METHODS: readonly Method[] = [
     ListClients: { ...FOR_OPERATORS, http: ['activity/clients'], console: 'read', proxy: 'retry' },
     CloseClient: { ...FOR_OPERATORS, http: ['activity/close'], console: 'write' },
     FindAuthors: { ...FOR_OPERATORS, http: ['activity/authors'], console: 'read', proxy: 'retry' },
+    // Not rate-limited, so that a rejected client can see why. Its handler paces each caller.
+    ListLimits: {
+      access: 'user',
+      rateLimited: false,
+      learner: 'always',
+      http: ['activity/limits'],
+      console: 'read',
+      proxy: 'retry',
+    },
     WhoAmI: { access: 'user', rateLimited: false, http: [], proxy: 'retry' },
   }),
   ...rows(HealthService, {

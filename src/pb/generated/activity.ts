@@ -1189,6 +1189,607 @@ export function writeFindAuthorsResponse(m: FindAuthorsResponse, w: Writer): voi
   }
 }
 
+/** etcdts.ListLimitsRequest. */
+export interface ListLimitsRequest {
+}
+
+export const ListLimitsRequest: MessageCodec<ListLimitsRequest> = {
+  typeName: 'etcdts.ListLimitsRequest',
+  fields: [
+  ],
+  create: () => ({}),
+  decode: (bytes) => ListLimitsRequest.decodeFrom(new Reader(bytes)),
+  decodeFrom(reader) {
+    const message = newListLimitsRequest();
+    mergeListLimitsRequest(message, reader);
+    return message;
+  },
+  encode(message) {
+    sharedWriter.reset();
+    writeListLimitsRequest(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  write: writeListLimitsRequest,
+};
+
+export function newListLimitsRequest(): ListLimitsRequest {
+  return { };
+}
+
+const ListLimitsRequest_NUMBERS: readonly number[] = [];
+
+export function mergeListLimitsRequest(_m: ListLimitsRequest, r: Reader): void {
+  while (!r.done) {
+    const tag = r.tag();
+    switch (tag) {
+      default:
+        r.skipUnknown(tag, ListLimitsRequest_NUMBERS);
+    }
+  }
+}
+
+export function writeListLimitsRequest(_m: ListLimitsRequest, _w: Writer): void {
+}
+
+/**
+ * A user without the root role gets only the rules that can apply to it, or whose prefix it may read.
+ * etcdts.ListLimitsResponse.
+ */
+export interface ListLimitsResponse {
+  /** A rule that the members define in different ways has a row for each. */
+  rows: LimitRow[];
+  /** Whether a member that was asked lacks one of the rows. */
+  rulesDiffer: boolean;
+  notAsked: UnaskedMember[];
+}
+
+export const ListLimitsResponse: MessageCodec<ListLimitsResponse> = {
+  typeName: 'etcdts.ListLimitsResponse',
+  fields: [
+    { protoName: 'rows', name: 'rows', number: 1, kind: 'message', presence: 'repeated', message: () => LimitRow },
+    { protoName: 'rules_differ', name: 'rulesDiffer', number: 2, kind: 'bool', presence: 'implicit' },
+    { protoName: 'not_asked', name: 'notAsked', number: 3, kind: 'message', presence: 'repeated', message: () => UnaskedMember },
+  ],
+  create: (given = {}) => ({ rows: given.rows ?? [], rulesDiffer: given.rulesDiffer ?? false, notAsked: given.notAsked ?? [] }),
+  decode: (bytes) => ListLimitsResponse.decodeFrom(new Reader(bytes)),
+  decodeFrom(reader) {
+    const message = newListLimitsResponse();
+    mergeListLimitsResponse(message, reader);
+    return message;
+  },
+  encode(message) {
+    sharedWriter.reset();
+    writeListLimitsResponse(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  write: writeListLimitsResponse,
+};
+
+export function newListLimitsResponse(): ListLimitsResponse {
+  return { rows: [], rulesDiffer: false, notAsked: [] };
+}
+
+const ListLimitsResponse_NUMBERS: readonly number[] = [1, 2, 3];
+
+export function mergeListLimitsResponse(m: ListLimitsResponse, r: Reader): void {
+  while (!r.done) {
+    const tag = r.tag();
+    switch (tag) {
+      case 10: {
+        const item = newLimitRow();
+        const outer = r.enter();
+        mergeLimitRow(item, r);
+        r.leave(outer);
+        m.rows.push(item);
+        break;
+      }
+      case 16: {
+        m.rulesDiffer = r.bool();
+        break;
+      }
+      case 26: {
+        const item = newUnaskedMember();
+        const outer = r.enter();
+        mergeUnaskedMember(item, r);
+        r.leave(outer);
+        m.notAsked.push(item);
+        break;
+      }
+      default:
+        r.skipUnknown(tag, ListLimitsResponse_NUMBERS);
+    }
+  }
+}
+
+export function writeListLimitsResponse(m: ListLimitsResponse, w: Writer): void {
+  for (let i = m.notAsked.length - 1; i >= 0; i--) {
+    const mark = w.length;
+    writeUnaskedMember(m.notAsked[i] as UnaskedMember, w);
+    w.delimit(mark);
+    w.tag(26);
+  }
+  if (m.rulesDiffer) {
+    w.bool(m.rulesDiffer);
+    w.tag(16);
+  }
+  for (let i = m.rows.length - 1; i >= 0; i--) {
+    const mark = w.length;
+    writeLimitRow(m.rows[i] as LimitRow, w);
+    w.delimit(mark);
+    w.tag(10);
+  }
+}
+
+/**
+ * A rule of --limits-file.
+ * etcdts.LimitRow.
+ */
+export interface LimitRow {
+  name: string;
+  /** Those that it has of user, common-name, prefix, applies-to and "mode: report". */
+  settings: LimitSetting[];
+  measures: LimitMeasure[];
+  /** The part of the use of max-bytes that a compaction can remove. */
+  historyBytes: number;
+  /** While a member counts the prefix, its use of max-bytes and max-keys is too low. */
+  isCounting: boolean;
+  /** Summed over the members, since each started. "mode: report" counts in `reported`. */
+  rejected: number;
+  reported: number;
+  /** Both counts are 0, because the caller may not see them. */
+  hidesRejections: boolean;
+  /** The members that have this rule. */
+  members: LimitAtMember[];
+  /** Whether its user and common-name select the caller. Not set for the root role. */
+  selectsCaller: boolean;
+}
+
+export const LimitRow: MessageCodec<LimitRow> = {
+  typeName: 'etcdts.LimitRow',
+  fields: [
+    { protoName: 'name', name: 'name', number: 1, kind: 'string', presence: 'implicit' },
+    { protoName: 'settings', name: 'settings', number: 2, kind: 'message', presence: 'repeated', message: () => LimitSetting },
+    { protoName: 'measures', name: 'measures', number: 3, kind: 'message', presence: 'repeated', message: () => LimitMeasure },
+    { protoName: 'history_bytes', name: 'historyBytes', number: 4, kind: 'int64', presence: 'implicit', counter: true },
+    { protoName: 'is_counting', name: 'isCounting', number: 5, kind: 'bool', presence: 'implicit' },
+    { protoName: 'rejected', name: 'rejected', number: 6, kind: 'int64', presence: 'implicit', counter: true },
+    { protoName: 'reported', name: 'reported', number: 7, kind: 'int64', presence: 'implicit', counter: true },
+    { protoName: 'hides_rejections', name: 'hidesRejections', number: 8, kind: 'bool', presence: 'implicit' },
+    { protoName: 'members', name: 'members', number: 9, kind: 'message', presence: 'repeated', message: () => LimitAtMember },
+    { protoName: 'selects_caller', name: 'selectsCaller', number: 10, kind: 'bool', presence: 'implicit' },
+  ],
+  create: (given = {}) => ({ name: given.name ?? '', settings: given.settings ?? [], measures: given.measures ?? [], historyBytes: given.historyBytes ?? 0, isCounting: given.isCounting ?? false, rejected: given.rejected ?? 0, reported: given.reported ?? 0, hidesRejections: given.hidesRejections ?? false, members: given.members ?? [], selectsCaller: given.selectsCaller ?? false }),
+  decode: (bytes) => LimitRow.decodeFrom(new Reader(bytes)),
+  decodeFrom(reader) {
+    const message = newLimitRow();
+    mergeLimitRow(message, reader);
+    return message;
+  },
+  encode(message) {
+    sharedWriter.reset();
+    writeLimitRow(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  write: writeLimitRow,
+};
+
+export function newLimitRow(): LimitRow {
+  return { name: '', settings: [], measures: [], historyBytes: 0, isCounting: false, rejected: 0, reported: 0, hidesRejections: false, members: [], selectsCaller: false };
+}
+
+const LimitRow_NUMBERS: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10];
+
+export function mergeLimitRow(m: LimitRow, r: Reader): void {
+  while (!r.done) {
+    const tag = r.tag();
+    switch (tag) {
+      case 10: {
+        m.name = r.string();
+        break;
+      }
+      case 18: {
+        const item = newLimitSetting();
+        const outer = r.enter();
+        mergeLimitSetting(item, r);
+        r.leave(outer);
+        m.settings.push(item);
+        break;
+      }
+      case 26: {
+        const item = newLimitMeasure();
+        const outer = r.enter();
+        mergeLimitMeasure(item, r);
+        r.leave(outer);
+        m.measures.push(item);
+        break;
+      }
+      case 32: {
+        m.historyBytes = r.int64Counter();
+        break;
+      }
+      case 40: {
+        m.isCounting = r.bool();
+        break;
+      }
+      case 48: {
+        m.rejected = r.int64Counter();
+        break;
+      }
+      case 56: {
+        m.reported = r.int64Counter();
+        break;
+      }
+      case 64: {
+        m.hidesRejections = r.bool();
+        break;
+      }
+      case 74: {
+        const item = newLimitAtMember();
+        const outer = r.enter();
+        mergeLimitAtMember(item, r);
+        r.leave(outer);
+        m.members.push(item);
+        break;
+      }
+      case 80: {
+        m.selectsCaller = r.bool();
+        break;
+      }
+      default:
+        r.skipUnknown(tag, LimitRow_NUMBERS);
+    }
+  }
+}
+
+export function writeLimitRow(m: LimitRow, w: Writer): void {
+  if (m.selectsCaller) {
+    w.bool(m.selectsCaller);
+    w.tag(80);
+  }
+  for (let i = m.members.length - 1; i >= 0; i--) {
+    const mark = w.length;
+    writeLimitAtMember(m.members[i] as LimitAtMember, w);
+    w.delimit(mark);
+    w.tag(74);
+  }
+  if (m.hidesRejections) {
+    w.bool(m.hidesRejections);
+    w.tag(64);
+  }
+  if (m.reported !== 0) {
+    w.int64Counter(m.reported);
+    w.tag(56);
+  }
+  if (m.rejected !== 0) {
+    w.int64Counter(m.rejected);
+    w.tag(48);
+  }
+  if (m.isCounting) {
+    w.bool(m.isCounting);
+    w.tag(40);
+  }
+  if (m.historyBytes !== 0) {
+    w.int64Counter(m.historyBytes);
+    w.tag(32);
+  }
+  for (let i = m.measures.length - 1; i >= 0; i--) {
+    const mark = w.length;
+    writeLimitMeasure(m.measures[i] as LimitMeasure, w);
+    w.delimit(mark);
+    w.tag(26);
+  }
+  for (let i = m.settings.length - 1; i >= 0; i--) {
+    const mark = w.length;
+    writeLimitSetting(m.settings[i] as LimitSetting, w);
+    w.delimit(mark);
+    w.tag(18);
+  }
+  if (m.name !== '') {
+    w.string(m.name);
+    w.tag(10);
+  }
+}
+
+/** etcdts.LimitSetting. */
+export interface LimitSetting {
+  key: string;
+  value: string;
+}
+
+export const LimitSetting: MessageCodec<LimitSetting> = {
+  typeName: 'etcdts.LimitSetting',
+  fields: [
+    { protoName: 'key', name: 'key', number: 1, kind: 'string', presence: 'implicit' },
+    { protoName: 'value', name: 'value', number: 2, kind: 'string', presence: 'implicit' },
+  ],
+  create: (given = {}) => ({ key: given.key ?? '', value: given.value ?? '' }),
+  decode: (bytes) => LimitSetting.decodeFrom(new Reader(bytes)),
+  decodeFrom(reader) {
+    const message = newLimitSetting();
+    mergeLimitSetting(message, reader);
+    return message;
+  },
+  encode(message) {
+    sharedWriter.reset();
+    writeLimitSetting(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  write: writeLimitSetting,
+};
+
+export function newLimitSetting(): LimitSetting {
+  return { key: '', value: '' };
+}
+
+const LimitSetting_NUMBERS: readonly number[] = [1, 2];
+
+export function mergeLimitSetting(m: LimitSetting, r: Reader): void {
+  while (!r.done) {
+    const tag = r.tag();
+    switch (tag) {
+      case 10: {
+        m.key = r.string();
+        break;
+      }
+      case 18: {
+        m.value = r.string();
+        break;
+      }
+      default:
+        r.skipUnknown(tag, LimitSetting_NUMBERS);
+    }
+  }
+}
+
+export function writeLimitSetting(m: LimitSetting, w: Writer): void {
+  if (m.value !== '') {
+    w.string(m.value);
+    w.tag(18);
+  }
+  if (m.key !== '') {
+    w.string(m.key);
+    w.tag(10);
+  }
+}
+
+/**
+ * Amounts are decimal numbers, since a rate can be a fraction.
+ * etcdts.LimitMeasure.
+ */
+export interface LimitMeasure {
+  /** As in the file, such as max-bytes or requests-per-second. */
+  name: string;
+  limit: string;
+  /**
+   * The highest at any member; empty if the caller may not see it. A rate is the average of ten seconds.
+   * Of a rule with "*", the root role gets the highest use of any caller, and other users their own.
+   */
+  used: string;
+}
+
+export const LimitMeasure: MessageCodec<LimitMeasure> = {
+  typeName: 'etcdts.LimitMeasure',
+  fields: [
+    { protoName: 'name', name: 'name', number: 1, kind: 'string', presence: 'implicit' },
+    { protoName: 'limit', name: 'limit', number: 2, kind: 'string', presence: 'implicit' },
+    { protoName: 'used', name: 'used', number: 3, kind: 'string', presence: 'implicit' },
+  ],
+  create: (given = {}) => ({ name: given.name ?? '', limit: given.limit ?? '', used: given.used ?? '' }),
+  decode: (bytes) => LimitMeasure.decodeFrom(new Reader(bytes)),
+  decodeFrom(reader) {
+    const message = newLimitMeasure();
+    mergeLimitMeasure(message, reader);
+    return message;
+  },
+  encode(message) {
+    sharedWriter.reset();
+    writeLimitMeasure(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  write: writeLimitMeasure,
+};
+
+export function newLimitMeasure(): LimitMeasure {
+  return { name: '', limit: '', used: '' };
+}
+
+const LimitMeasure_NUMBERS: readonly number[] = [1, 2, 3];
+
+export function mergeLimitMeasure(m: LimitMeasure, r: Reader): void {
+  while (!r.done) {
+    const tag = r.tag();
+    switch (tag) {
+      case 10: {
+        m.name = r.string();
+        break;
+      }
+      case 18: {
+        m.limit = r.string();
+        break;
+      }
+      case 26: {
+        m.used = r.string();
+        break;
+      }
+      default:
+        r.skipUnknown(tag, LimitMeasure_NUMBERS);
+    }
+  }
+}
+
+export function writeLimitMeasure(m: LimitMeasure, w: Writer): void {
+  if (m.used !== '') {
+    w.string(m.used);
+    w.tag(26);
+  }
+  if (m.limit !== '') {
+    w.string(m.limit);
+    w.tag(18);
+  }
+  if (m.name !== '') {
+    w.string(m.name);
+    w.tag(10);
+  }
+}
+
+/** etcdts.LimitAtMember. */
+export interface LimitAtMember {
+  name: string;
+  /** For each of the row's measures. */
+  used: string[];
+  rejected: number;
+  reported: number;
+}
+
+export const LimitAtMember: MessageCodec<LimitAtMember> = {
+  typeName: 'etcdts.LimitAtMember',
+  fields: [
+    { protoName: 'name', name: 'name', number: 1, kind: 'string', presence: 'implicit' },
+    { protoName: 'used', name: 'used', number: 2, kind: 'string', presence: 'repeated' },
+    { protoName: 'rejected', name: 'rejected', number: 3, kind: 'int64', presence: 'implicit', counter: true },
+    { protoName: 'reported', name: 'reported', number: 4, kind: 'int64', presence: 'implicit', counter: true },
+  ],
+  create: (given = {}) => ({ name: given.name ?? '', used: given.used ?? [], rejected: given.rejected ?? 0, reported: given.reported ?? 0 }),
+  decode: (bytes) => LimitAtMember.decodeFrom(new Reader(bytes)),
+  decodeFrom(reader) {
+    const message = newLimitAtMember();
+    mergeLimitAtMember(message, reader);
+    return message;
+  },
+  encode(message) {
+    sharedWriter.reset();
+    writeLimitAtMember(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  write: writeLimitAtMember,
+};
+
+export function newLimitAtMember(): LimitAtMember {
+  return { name: '', used: [], rejected: 0, reported: 0 };
+}
+
+const LimitAtMember_NUMBERS: readonly number[] = [1, 2, 3, 4];
+
+export function mergeLimitAtMember(m: LimitAtMember, r: Reader): void {
+  while (!r.done) {
+    const tag = r.tag();
+    switch (tag) {
+      case 10: {
+        m.name = r.string();
+        break;
+      }
+      case 18: {
+        m.used.push(r.string());
+        break;
+      }
+      case 24: {
+        m.rejected = r.int64Counter();
+        break;
+      }
+      case 32: {
+        m.reported = r.int64Counter();
+        break;
+      }
+      default:
+        r.skipUnknown(tag, LimitAtMember_NUMBERS);
+    }
+  }
+}
+
+export function writeLimitAtMember(m: LimitAtMember, w: Writer): void {
+  if (m.reported !== 0) {
+    w.int64Counter(m.reported);
+    w.tag(32);
+  }
+  if (m.rejected !== 0) {
+    w.int64Counter(m.rejected);
+    w.tag(24);
+  }
+  for (let i = m.used.length - 1; i >= 0; i--) {
+    w.string(m.used[i] as string);
+    w.tag(18);
+  }
+  if (m.name !== '') {
+    w.string(m.name);
+    w.tag(10);
+  }
+}
+
+/**
+ * What a member asks its peers for ListLimits.
+ * etcdts.LimitViewer.
+ */
+export interface LimitViewer {
+  user: string;
+  commonName: string;
+  isRoot: boolean;
+}
+
+export const LimitViewer: MessageCodec<LimitViewer> = {
+  typeName: 'etcdts.LimitViewer',
+  fields: [
+    { protoName: 'user', name: 'user', number: 1, kind: 'string', presence: 'implicit' },
+    { protoName: 'common_name', name: 'commonName', number: 2, kind: 'string', presence: 'implicit' },
+    { protoName: 'is_root', name: 'isRoot', number: 3, kind: 'bool', presence: 'implicit' },
+  ],
+  create: (given = {}) => ({ user: given.user ?? '', commonName: given.commonName ?? '', isRoot: given.isRoot ?? false }),
+  decode: (bytes) => LimitViewer.decodeFrom(new Reader(bytes)),
+  decodeFrom(reader) {
+    const message = newLimitViewer();
+    mergeLimitViewer(message, reader);
+    return message;
+  },
+  encode(message) {
+    sharedWriter.reset();
+    writeLimitViewer(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  write: writeLimitViewer,
+};
+
+export function newLimitViewer(): LimitViewer {
+  return { user: '', commonName: '', isRoot: false };
+}
+
+const LimitViewer_NUMBERS: readonly number[] = [1, 2, 3];
+
+export function mergeLimitViewer(m: LimitViewer, r: Reader): void {
+  while (!r.done) {
+    const tag = r.tag();
+    switch (tag) {
+      case 10: {
+        m.user = r.string();
+        break;
+      }
+      case 18: {
+        m.commonName = r.string();
+        break;
+      }
+      case 24: {
+        m.isRoot = r.bool();
+        break;
+      }
+      default:
+        r.skipUnknown(tag, LimitViewer_NUMBERS);
+    }
+  }
+}
+
+export function writeLimitViewer(m: LimitViewer, w: Writer): void {
+  if (m.isRoot) {
+    w.bool(m.isRoot);
+    w.tag(24);
+  }
+  if (m.commonName !== '') {
+    w.string(m.commonName);
+    w.tag(18);
+  }
+  if (m.user !== '') {
+    w.string(m.user);
+    w.tag(10);
+  }
+}
+
 /** etcdts.WhoAmIRequest. */
 export interface WhoAmIRequest {
 }
@@ -1291,6 +1892,7 @@ export const ActivityService: {
     readonly ListClients: MethodDescriptor<ListClientsRequest, ListClientsResponse>;
     readonly CloseClient: MethodDescriptor<CloseClientRequest, CloseClientResponse>;
     readonly FindAuthors: MethodDescriptor<FindAuthorsRequest, FindAuthorsResponse>;
+    readonly ListLimits: MethodDescriptor<ListLimitsRequest, ListLimitsResponse>;
     readonly WhoAmI: MethodDescriptor<WhoAmIRequest, WhoAmIResponse>;
   };
 } = {
@@ -1299,6 +1901,7 @@ export const ActivityService: {
     ListClients: { name: 'ListClients', path: '/etcdts.Activity/ListClients', request: ListClientsRequest, response: ListClientsResponse, requestStream: false, responseStream: false },
     CloseClient: { name: 'CloseClient', path: '/etcdts.Activity/CloseClient', request: CloseClientRequest, response: CloseClientResponse, requestStream: false, responseStream: false },
     FindAuthors: { name: 'FindAuthors', path: '/etcdts.Activity/FindAuthors', request: FindAuthorsRequest, response: FindAuthorsResponse, requestStream: false, responseStream: false },
+    ListLimits: { name: 'ListLimits', path: '/etcdts.Activity/ListLimits', request: ListLimitsRequest, response: ListLimitsResponse, requestStream: false, responseStream: false },
     WhoAmI: { name: 'WhoAmI', path: '/etcdts.Activity/WhoAmI', request: WhoAmIRequest, response: WhoAmIResponse, requestStream: false, responseStream: false },
   },
 };

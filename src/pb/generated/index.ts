@@ -14,7 +14,7 @@ import { MaintenanceService } from './rpc.ts';
 import { AuthService } from './rpc.ts';
 import { SpaceService } from './usage.ts';
 
-export { ActivityService, AuditedChange, AuditedWrite, ClientRow, ClientWatcher, CloseClientRequest, CloseClientResponse, FindAuthorsRequest, FindAuthorsResponse, KeySearch, ListClientsRequest, ListClientsResponse, UnaskedMember, WhoAmIRequest, WhoAmIResponse } from './activity.ts';
+export { ActivityService, AuditedChange, AuditedWrite, ClientRow, ClientWatcher, CloseClientRequest, CloseClientResponse, FindAuthorsRequest, FindAuthorsResponse, KeySearch, LimitAtMember, LimitMeasure, LimitRow, LimitSetting, LimitViewer, ListClientsRequest, ListClientsResponse, ListLimitsRequest, ListLimitsResponse, UnaskedMember, WhoAmIRequest, WhoAmIResponse } from './activity.ts';
 export { Permission, PermissionType, Role, User, UserAddOptions } from './auth.ts';
 export { CampaignRequest, CampaignResponse, ElectionService, LeaderKey, LeaderRequest, LeaderResponse, ProclaimRequest, ProclaimResponse, ResignRequest, ResignResponse } from './election.ts';
 export { V2Request, WalMetadata } from './etcdserver.ts';

@@ -9,7 +9,8 @@ import { AlarmAction, KVService, MaintenanceService } from '../../pb/index.ts';
 const READS = new RegExp(
   `^/grpc\\.|/(?:${[
     'Range|RangeStream|Watch|LeaseTimeToLive|LeaseLeases|LeaseKeepAlive|MemberList|Status|Hash|HashKV',
-    'AuthStatus|UserGet|UserList|RoleGet|RoleList|Leader|Observe|Usage|ListClients|FindAuthors|WhoAmI',
+    'AuthStatus|UserGet|UserList|RoleGet|RoleList|Leader|Observe|Usage',
+    'ListClients|ListLimits|FindAuthors|WhoAmI',
   ].join('|')})$|\\.Console/(?!Ticket|DefragmentMember|MakeLeader)`,
 );
 const isReadPath = new Map<string, boolean>();

@@ -141,7 +141,7 @@ export function isKnownDifference(line: string, etcd: Outcome, ours: Outcome): b
 }
 
 const ADDED_COMMAND =
-  /^ {2}(backup|bootstrap|check|clients|diff|downgrade|history|member|restore|undo|usage) .*\n/gm;
+  /^ {2}(backup|bootstrap|check|clients|diff|downgrade|history|limits|member|restore|undo|usage) .*\n/gm;
 
 /** Removes the commands that only `etcdutl-ts` has from the top-level help. */
 function withoutAddedCommands({ code, stdout, stderr }: Outcome): Outcome {

@@ -67,5 +67,6 @@ export const EXTENSION_RPCS: Readonly<
   clients: { request: ticket, response: pb.ListClientsResponse },
   'close-client': { request: ticket, response: pb.CloseClientResponse },
   authors: { request: ticket, response: pb.FindAuthorsResponse },
+  limits: { request: ticket, response: pb.ListLimitsResponse },
   redeem: { request: ticket, response: pb.ListClientsRequest, rejection: /404 page not found/ },
 };

@@ -5,37 +5,49 @@ import { EMPTY_BYTES } from '../../../base/bytes.ts';
 import { messageOf } from '../../../base/error-text.ts';
 import { SerialQueue } from '../../../base/serial-queue.ts';
 import { runInTurns } from '../../../base/steps.ts';
-import { RpcError } from '../../../grpc/index.ts';
+import { RpcError, type UnaryCall } from '../../../grpc/index.ts';
+import { type Callers, clientOf } from '../../../member/api/callers.ts';
 import { type ServiceEntry, unary } from '../../../member/api/decoded-request.ts';
+import type { Client } from '../../../member/api/limits/limit.ts';
+import type { Limits } from '../../../member/api/limits/limits.ts';
 import { unexpectedFailure } from '../../../member/api/rpc-errors.ts';
+import { nameOf } from '../../../member/cluster/member.ts';
 import type { Config } from '../../../member/config/config.ts';
 import {
   ActivityService,
   CloseClientRequest,
   FindAuthorsRequest,
   FindAuthorsResponse,
+  LimitViewer,
   ListClientsRequest,
   ListClientsResponse,
+  ListLimitsResponse,
   type MethodDescriptor,
 } from '../../../pb/index.ts';
 import { decodeResponse } from '../../../server/peer/rpc/extension-rpc-client.ts';
 import type { Feature, FeatureHost } from '../../feature.ts';
 import { AskMembers } from '../ask-members.ts';
 import { arranged, checkListing, requestForMembers } from '../client-rows.ts';
+import { localLimits, mergeLimits } from '../limit-rows.ts';
+import { visibleLimits } from '../limit-visibility.ts';
 import { type LocalClientsPorts, localClients } from '../local-clients.ts';
+import { PacedRounds } from '../paced-rounds.ts';
 import { AuditSearch, newestWrites, rewoundLine } from './audit-search.ts';
 
 const LIST_MS = 2000;
 const SEARCH_MS = 10_000;
+const LIMITS_PAUSE_MS = 500;
 const CHANGES_MAX = 1000;
 /** For 20,000 rows with the longest texts. */
 const RESPONSE_BYTES_MAX = 48 * 1024 * 1024;
 
 /** The peer requests of this feature. The names are on the wire. */
-export type ActivityRpc = 'clients' | 'close-client' | 'authors';
+export type ActivityRpc = 'clients' | 'close-client' | 'authors' | 'limits';
 
 export interface ActivityDependencies
   extends Pick<LocalClientsPorts, 'calls' | 'renewers' | 'connections'> {
+  readonly callers: Callers;
+  readonly limits: Limits;
   readonly closeConnection: (id: string) => void;
   /** As last reloaded. */
   readonly auditLog: () => Config['auditLog'];
@@ -44,18 +56,23 @@ export interface ActivityDependencies
 
 export function openActivity(host: FeatureHost, dependencies: ActivityDependencies): Feature {
   const activity = new Activity(host, dependencies);
-  const { ListClients, CloseClient, FindAuthors } = ActivityService.methods;
+  const { ListClients, CloseClient, FindAuthors, ListLimits } = ActivityService.methods;
+  const respond = (call: UnaryCall, body: Promise<Uint8Array>): void =>
+    void body
+      .then((bytes) => call.reply(bytes))
+      .catch((error: unknown) =>
+        call.fail(error instanceof RpcError ? error : unexpectedFailure(error, host.member)),
+      );
   const method = <Request extends object, Response>(
     { path, request, response }: MethodDescriptor<Request, Response>,
     serve: (request: Request) => Promise<Response>,
   ): ServiceEntry =>
-    unary(path, request, (call, decoded) => {
-      serve(decoded)
-        .then((result) => call.reply(response.encode(result)))
-        .catch((error: unknown) =>
-          call.fail(error instanceof RpcError ? error : unexpectedFailure(error, host.member)),
-        );
-    });
+    unary(path, request, (call, decoded) =>
+      respond(
+        call,
+        serve(decoded).then((result) => response.encode(result)),
+      ),
+    );
   return {
     peerRequests: activity.members.peerRequests,
     start: () => (dependencies.auditLog() === undefined ? undefined : activity.markRewind()),
@@ -63,6 +80,13 @@ export function openActivity(host: FeatureHost, dependencies: ActivityDependenci
       method(ListClients, (request) => activity.list(request)),
       method(CloseClient, (request) => activity.close(request)),
       method(FindAuthors, (request) => activity.findAuthors(request)),
+      unary(ListLimits.path, ListLimits.request, (call) =>
+        dependencies.callers.admit(
+          call,
+          (identity) => host.member.auth.staleness(identity),
+          (identity) => respond(call, activity.listLimits(clientOf(call, identity))),
+        ),
+      ),
     ],
   };
 }
@@ -72,6 +96,9 @@ class Activity {
   readonly #ports: FeatureHost & ActivityDependencies & LocalClientsPorts;
   /** One search at a time bounds the memory and the open files. */
   readonly #searches = new SerialQueue();
+  readonly #limitRounds = new PacedRounds<Uint8Array>(() =>
+    sleep(LIMITS_PAUSE_MS, undefined, { ref: false }),
+  );
 
   constructor(host: FeatureHost, dependencies: ActivityDependencies) {
     const { config, member, extensionRpc } = host;
@@ -91,6 +118,15 @@ class Activity {
         authors: {
           timeoutMs: SEARCH_MS + LIST_MS,
           serve: (body) => this.#searchHere(FindAuthorsRequest.decode(body)),
+        },
+        limits: {
+          timeoutMs: LIST_MS,
+          lackedBy: '0.12 or older',
+          serve: async (body) => {
+            const viewer = LimitViewer.decode(body);
+            const status = dependencies.limits.status(viewer.isRoot ? undefined : viewer);
+            return ListLimitsResponse.encode(localLimits(status));
+          },
         },
       },
       {
@@ -155,6 +191,30 @@ class Activity {
       ),
       searchedKeys: keys !== undefined,
     };
+  }
+
+  /** Resolves to an encoded response, which the calls of one round share. */
+  listLimits(client: Client): Promise<Uint8Array> {
+    return this.#limitRounds.join(JSON.stringify(client), async () => {
+      const { auth } = this.#ports.member;
+      // The permissions of now: the call may have waited for its round.
+      const identity = { username: client.user, revision: auth.revision };
+      const isRoot = auth.adminDenial(identity) === undefined;
+      const access = auth.keyAccess(identity);
+      const permissions = auth.permissionsHeld(identity);
+      const { responses, notAsked } = await this.members.askAll(
+        'limits',
+        LimitViewer.encode({ ...client, isRoot }),
+        (body, from) => ({
+          name: nameOf(from),
+          rows: decodeResponse(from, ListLimitsResponse, body).rows,
+        }),
+      );
+      const all = mergeLimits(responses);
+      const rows = isRoot ? all : visibleLimits(all, { client, access, permissions });
+      const rulesDiffer = rows.some(({ members }) => members.length < responses.length);
+      return ListLimitsResponse.encode({ rows, rulesDiffer, notAsked });
+    });
   }
 
   /** To be called when the member has caught up, and before it serves clients. Never rejects. */

@@ -25,6 +25,8 @@ export interface LimitsPorts {
 /** One rule at this member. */
 export interface LimitStatus {
   readonly rule: LimitRule;
+  /** False without a viewer. */
+  readonly selectsViewer: boolean;
   readonly measures: readonly LimitMeasure[];
   /** The part of the use of `max-bytes` that a compaction can remove. */
   readonly historyBytes: number;
@@ -88,6 +90,7 @@ export class Limits {
       const { historyBytes = 0, uncounted } = this.#counts.get(limit) ?? {};
       return {
         rule: limit.rule,
+        selectsViewer: viewer !== undefined && limit.selects(viewer),
         measures: this.#measuresOf(limit, viewer),
         historyBytes,
         isCounting: uncounted !== undefined,

@@ -61,6 +61,11 @@ const EXCEPTIONS: Readonly<Record<string, Expected>> = {
   'etcdserverpb.Lease/LeaseTimeToLive': FOR_USERS,
   'etcdserverpb.Maintenance/Alarm': FOR_USERS,
   'etcdserverpb.Maintenance/Status': FOR_USERS,
+  // A feature serves it, and the simulated member has none.
+  'etcdts.Activity/ListLimits': {
+    nobody: NOBODY,
+    user: 'unknown method /etcdts.Activity/ListLimits',
+  },
   'etcdts.Activity/WhoAmI': FOR_USERS,
   // As in etcd, an Observe stream without read permission closes with status OK.
   'v3electionpb.Election/Observe': { nobody: 'the end', user: 'the end' },

@@ -8,6 +8,7 @@ export const PAGES = [
   'live',
   'leases',
   'clients',
+  'limits',
   'access',
   'usage',
   'care',

@@ -12,6 +12,7 @@ export const PAGE_LETTERS: Readonly<Record<PageName, string>> = {
   live: 'w',
   leases: 'l',
   clients: 'i',
+  limits: 'q',
   access: 'a',
   usage: 'u',
   care: 'm',

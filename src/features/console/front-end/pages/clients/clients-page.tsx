@@ -133,13 +133,17 @@ export function ClientTable({
         </Table>
       )}
       {more && <p class="quiet">{t.clients.more(rows.length)}</p>}
-      {notAsked.map(({ name, reason }) => (
-        <p class="box warn">
-          {t.clients.notAsked(visible(name))} <code>{visible(reason)}</code>
-        </p>
-      ))}
+      <NotAsked members={notAsked} />
     </>
   );
+}
+
+export function NotAsked({ members }: { members: Listing['notAsked'] }) {
+  return members.map(({ name, reason }) => (
+    <p class="box warn">
+      {t.clients.notAsked(visible(name))} <code>{visible(reason)}</code>
+    </p>
+  ));
 }
 
 function Clients() {

@@ -8,6 +8,7 @@ export const general = {
     live: 'Watch',
     leases: 'Leases',
     clients: 'Clients',
+    limits: 'Limits',
     access: 'Access',
     care: 'Maintenance',
     usage: 'Usage',

@@ -8,6 +8,7 @@ export const general: typeof english = {
     live: '监听',
     leases: '租约',
     clients: '客户端',
+    limits: '限额',
     access: '权限',
     care: '维护',
     usage: '空间',
