@@ -3,9 +3,10 @@
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { parse, parseAllDocuments } from 'yaml';
+import { readLimits } from '../../src/member/config/limits-file.ts';
 import { load } from '../support/config-sources.ts';
 import { ApiServer, kubernetesSkipReason } from '../support/kubernetes/api-server.ts';
 import { CHART, markSucceeded, NAMESPACE, pendingJobs, Tools } from '../support/kubernetes/helm.ts';
@@ -59,6 +60,7 @@ const VARIANTS: Record<string, object> = {
 interface Resource {
   readonly apiVersion: string;
   readonly kind: string;
+  readonly metadata: { readonly name: string };
   readonly data: Record<string, string>;
   readonly spec: {
     readonly template: { readonly metadata: object; readonly spec: PodSpec };
@@ -182,6 +184,59 @@ describe('the Helm chart', { skip: kubernetesSkipReason() }, () => {
     assert.deepEqual(await flags([{ name: 'ETCD_CONSOLE_ACCESS', value: 'read-only' }]), []);
   });
 
+  it('limits -> a mounted file with those rules, and the same pods, so that none restarts', async () => {
+    const name = `a <long> "name" # ${'of a team '.repeat(12)}`;
+    const limits = [
+      { name, prefix: '/r/', 'max-bytes': '0.5GiB', 'max-keys': 12_345_678, mode: 'report' },
+      { name: 'each', user: '*', 'logins-per-second': 0.25 },
+    ];
+    const rulesOf = (resources: readonly Resource[]) => {
+      const { containers, volumes = [] } = find(resources, 'StatefulSet').spec.template.spec;
+      const [{ command, volumeMounts = [] }] = containers;
+      const path = command.find((flag) => flag.startsWith('--limits-file='))?.split('=')[1] ?? '';
+      const mount = volumeMounts.find(({ mountPath }) => mountPath === dirname(path));
+      const source = volumes.find((one) => one.name === mount?.name)?.configMap?.name;
+      const data = resources.find(({ metadata }) => metadata.name === source)?.data;
+      return readLimits(Buffer.from(data?.[basename(path)] ?? ''));
+    };
+    const without = await render({ tls: { source: 'none' } });
+    const limited = await render({ tls: { source: 'none' }, limits });
+    assert.deepEqual(find(limited, 'StatefulSet'), find(without, 'StatefulSet'));
+    assert.deepEqual(await rulesOf(without), []);
+    assert.deepEqual(
+      (await rulesOf(limited)).map((rule) => [rule.name, rule.user, rule.max, rule.perSecond]),
+      [
+        [name, undefined, { bytes: 2 ** 29, keys: 12_345_678 }, {}],
+        ['each', '*', {}, { logins: 0.25 }],
+      ],
+    );
+  });
+
+  it('limits with which a member would not start -> rejected with the reason', async () => {
+    const rate = { name: 'r', 'requests-per-second': 1 };
+    for (const [limits, reason] of [
+      [[{ ...rate, 'max-byte': 1 }], /max-byte/],
+      [[{ ...rate, prefix: '/app/*' }], /prefix/],
+      [[{ ...rate, 'bytes-per-second': '500m' }], /bytes-per-second/],
+      [[{ ...rate, 'bytes-per-second': '10.000' }], /ambiguous/],
+      [[{ ...rate, 'max-leases': 0 }], /max-leases/],
+      [[rate, rate], /two rules/],
+      [[{ name: 'r', prefix: '/r/' }], /no rate or maximum/],
+      [[{ name: 'r', 'max-keys': 1 }], /needs a prefix/],
+      [[{ name: 'r', prefix: '/r/', user: '*', 'max-keys': 1 }], /all callers/],
+      [[{ name: 'r', prefix: '/r/', 'max-leases': 1 }], /without a prefix/],
+      [[{ name: 'r', 'applies-to': 'reads', 'max-leases': 1 }], /applies-to/],
+    ] as const) {
+      await assert.rejects(readLimits(Buffer.from(JSON.stringify({ limits }))));
+      const { code, stderr } = await tools.try('helm', TEMPLATE, {
+        tls: { source: 'none' },
+        limits,
+      });
+      assert.equal(code, 1, JSON.stringify(limits));
+      assert.match(stderr, reason);
+    }
+  });
+
   it('readiness, by which the guards count pods, excludes no check but space', async () => {
     const [{ readinessProbe }] = find(await render({}), 'StatefulSet').spec.template.spec
       .containers;
@@ -223,6 +278,7 @@ describe('the Helm chart', { skip: kubernetesSkipReason() }, () => {
       [{ console: { enabled: true } }, /requires auth.enabled/],
       [{ restore: { url: 's3://b' } }, /requires replicas=1/],
       [{ extraArgs: ['--force-new-cluster'] }, /a cluster of its own/],
+      [{ limits: [{ name: 'r', 'max-leases': 1 }], extraArgs: ['--limits-file=/f'] }, /not both/],
     ] as const) {
       const { code, stderr } = await tools.try('helm', TEMPLATE, {
         tls: { source: 'none' },

@@ -40,6 +40,11 @@ resources:
 quotaBackendBytes: 2147483648
 logLevel: info
 
+# Quotas and rate limits: the rules of docs/rate-limits.md. A change restarts no member.
+#   - { name: reports, prefix: /reports/, max-bytes: 200MiB }
+#   - { name: each user, user: "*", requests-per-second: 2000 }
+limits: []
+
 tls:
   # Mutual TLS for clients and peers, with certificates from one of:
   #   generated     Helm, at the first install. Not for tools that run `helm template`, such as Argo CD.

@@ -37,6 +37,7 @@ export interface PodSpec {
   readonly containers: readonly [Container];
   readonly volumes?: readonly {
     name: string;
+    configMap?: { name: string };
     secret?: { secretName: string; defaultMode: number; items?: { key: string; path: string }[] };
   }[];
 }
@@ -145,10 +146,15 @@ export class Pod {
       chmodSync(path, mode);
     };
     share(claim, 0o2775);
-    for (const { name, secret } of this.spec.volumes ?? []) {
+    for (const { name, configMap, secret } of this.spec.volumes ?? []) {
       const volume = join(directory, name);
       mkdirSync(volume, { recursive: true });
       share(volume, 0o2775);
+      const files = configMap === undefined ? {} : await read('configmaps', configMap.name);
+      for (const [key, text] of Object.entries(files)) {
+        writeFileSync(join(volume, key), text);
+        share(join(volume, key), 0o644);
+      }
       if (secret === undefined) continue;
       const data = await read('secrets', secret.secretName);
       for (const { key, path } of secret.items ??

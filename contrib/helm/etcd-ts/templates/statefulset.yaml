@@ -156,6 +156,10 @@ spec:
             - '--log-rotation-config-json={"maxsize":20,"maxbackups":10}'
             {{- end }}
             - --absent-member-time=5m
+            # Also without rules, so that the first one needs no restart.
+            {{- if not (regexMatch "(?i)limits[-_]file" $overrides) }}
+            - --limits-file=/etc/etcd/chart-limits/limits.yaml
+            {{- end }}
             {{- if $hasTls }}
             - --client-cert-auth
             - --trusted-ca-file=/etc/etcd/tls/ca.crt
@@ -221,6 +225,7 @@ spec:
             failureThreshold: 3
           volumeMounts:
             - { name: data, mountPath: /var/lib/etcd }
+            - { name: chart-limits, mountPath: /etc/etcd/chart-limits, readOnly: true }
             {{- if $hasTls }}
             - { name: tls, mountPath: /etc/etcd/tls, readOnly: true }
             {{- end }}
@@ -231,6 +236,8 @@ spec:
             {{- toYaml . | nindent 12 }}
             {{- end }}
       volumes:
+        - name: chart-limits
+          configMap: { name: {{ $name }}-limits }
         {{- if $hasTls }}
         - name: tls
           secret: { secretName: {{ include "etcd-ts.tlsSecret" . | quote }}, defaultMode: 288 } # 0440
