@@ -9,7 +9,7 @@ import { ClientsPage } from '../pages/clients/clients-page.tsx';
 import { ClusterPage } from '../pages/cluster/cluster-page.tsx';
 import { KeysPage } from '../pages/keys/keys-page.tsx';
 import { LeasesPage } from '../pages/leases/leases-page.tsx';
-import { LimitsPage } from '../pages/limits-page.tsx';
+import { LimitsPage } from '../pages/limits/limits-page.tsx';
 import { MaintenancePage } from '../pages/maintenance/maintenance-page.tsx';
 import { UsagePage } from '../pages/usage/usage-page.tsx';
 import { WatchPage } from '../pages/watch/watch-page.tsx';

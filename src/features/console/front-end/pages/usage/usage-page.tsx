@@ -8,7 +8,6 @@ import { Button, Table } from '../../parts/controls.tsx';
 import { ForRoot, Loaded } from '../../parts/states.tsx';
 import { brief, count, size } from '../../texts/numbers.ts';
 import { t } from '../../texts/texts.ts';
-import { Icicle } from './icicle.tsx';
 import { linkOf, nameOf, type Report, type Row } from './usage-rows.ts';
 
 export function UsagePage() {
@@ -21,7 +20,10 @@ export function UsagePage() {
 
 /** A scan walks the whole index, so the page does not poll. */
 function Usage({ prefix }: { prefix: Bytes }) {
-  const load = useLoad((stop) => call('Usage', { prefix }, stop), [prefix]);
+  const load = useLoad(
+    async (stop) => [await call('Usage', { prefix }, stop), await import('./icicle.tsx')] as const,
+    [prefix],
+  );
   return (
     <>
       <div class="head">
@@ -32,7 +34,7 @@ function Usage({ prefix }: { prefix: Bytes }) {
         </Button>
       </div>
       <Loaded of={load}>
-        {(report) => (
+        {([report, { Icicle }]) => (
           <>
             <Parts report={report} />
             <section class="box">

@@ -1,14 +1,11 @@
 /** The quotas and rate limits of all members, with their use and rejections. */
-import { call } from '../api/calls.ts';
-import { session } from '../api/session.ts';
-import { useLoad } from '../api/use-load.ts';
-import type { Answered } from '../api/wire.ts';
-import { visible } from '../bytes/text.ts';
-import { Table } from '../parts/controls.tsx';
-import { Loaded } from '../parts/states.tsx';
-import { brief, count, percent, size } from '../texts/numbers.ts';
-import { t } from '../texts/texts.ts';
-import { NotAsked } from './clients/clients-page.tsx';
+import { session } from '../../api/session.ts';
+import type { Answered } from '../../api/wire.ts';
+import { visible } from '../../bytes/text.ts';
+import { Table } from '../../parts/controls.tsx';
+import { brief, count, percent, size } from '../../texts/numbers.ts';
+import { t } from '../../texts/texts.ts';
+import { NotAsked } from '../clients/clients-page.tsx';
 
 type Listing = Answered<'ListLimits'>;
 type Rule = Listing['rows'][number];
@@ -91,17 +88,12 @@ function Rules({ rows }: Pick<Listing, 'rows'>) {
   );
 }
 
-export function LimitsPage() {
-  const load = useLoad((stop) => call('ListLimits', {}, stop), [], 2000);
+export function LimitList({ rows, rulesDiffer, notAsked }: Listing) {
   return (
-    <Loaded of={load}>
-      {({ rows, rulesDiffer, notAsked }) => (
-        <section class="box cards">
-          {rulesDiffer && <p class="box warn">{t.limits.differ}</p>}
-          <Rules rows={rows} />
-          <NotAsked members={notAsked} />
-        </section>
-      )}
-    </Loaded>
+    <section class="box cards">
+      {rulesDiffer && <p class="box warn">{t.limits.differ}</p>}
+      <Rules rows={rows} />
+      <NotAsked members={notAsked} />
+    </section>
   );
 }
