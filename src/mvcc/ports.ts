@@ -42,7 +42,7 @@ export interface RangeOutlet {
   readonly waitedMs: number;
 }
 
-/** One changed key. The bytes never change, but may keep a larger buffer alive. */
+/** One changed key. Unless it is staged, the bytes never change, but may keep a larger buffer alive. */
 export interface Change {
   readonly type: 'put' | 'delete';
   readonly key: Uint8Array;
@@ -60,8 +60,9 @@ export interface ChangeSink {
   /** Called before each key changes, so that no event is built for an unwatched key. */
   interest(key: Uint8Array): Interest;
   /**
-   * Called with the changes so far each time a write yields. They are delivered together with the
-   * remaining changes, which are passed to {@link committed}.
+   * Called with the changes so far each time a write yields, and from then on also in between. They
+   * are delivered together with the remaining changes, which are passed to {@link committed}. Their
+   * `prevKv` is lent for the call.
    */
   stage(revision: Revision, changes: readonly Change[]): void;
   /**

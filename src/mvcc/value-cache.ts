@@ -139,7 +139,7 @@ export class ValueCache {
     return isKept ? this.set(slot, encoded) : this.offer(slot, encoded);
   }
 
-  /** A view of the slot's value, valid until the cache next changes; undefined on a miss. */
+  /** A view of the slot's value, valid until the cache next stores or moves one; undefined on a miss. */
   view(slot: Slot): Uint8Array | undefined {
     const page = this.#pages[slot >>> PAGE_SHIFT];
     if (page === undefined) return undefined;

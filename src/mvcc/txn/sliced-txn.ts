@@ -232,7 +232,7 @@ export class SlicedTxn {
       if (slice.isFull) yield* slice.pause();
       const slot = slots[at] as Slot;
       const prevKv = prevKvs && txn.value(slot);
-      if (prevKv === MISS || txn.delete(slot) === MISS) {
+      if (prevKv === MISS || txn.delete(slot, true) === MISS) {
         yield* slice.run(this.#parts.previous.fetch(slots.slice(at), prevKvs !== undefined));
         continue;
       }
@@ -240,6 +240,7 @@ export class SlicedTxn {
       if (prevKv !== undefined) prevKvs?.add(prevKv, following + slots.length - at);
       slice.add(1);
     }
+    txn.stage();
   }
 
   #spoolOfResponse(): Spool | undefined {

@@ -102,13 +102,18 @@ export class WriteTxn {
     return undefined;
   }
 
-  /** Deletes the key of a live slot. */
-  delete(slot: Slot): typeof MISS | undefined {
+  /**
+   * Deletes the key of a live slot. With `isInRun`, nothing but further deletes may follow until
+   * {@link stage} or {@link suspend}. Deletes overwrite no row, so the events of a long write can then be
+   * encoded straight from the cache.
+   */
+  delete(slot: Slot, isInRun = false): typeof MISS | undefined {
     const { index, sink, values, buffer, leases } = this.#ports;
     assert(index.isLive(slot), 'the key to delete must be live');
     const key = index.keyView(slot);
     const interest = sink.interest(key);
-    const prevKv = interest === 'event-with-prev' ? this.#before(slot) : undefined;
+    const isLent = isInRun && this.#isStaging;
+    const prevKv = interest === 'event-with-prev' ? this.#before(slot, isLent) : undefined;
     if (prevKv === MISS) return MISS;
     const sub = this.#nextSub++;
     index.tombstone(slot, this.#main, sub);
@@ -129,22 +134,34 @@ export class WriteTxn {
    * The value before this txn, for an event's `prev_kv`. Earlier changes to the key in the same txn
    * are ignored.
    */
-  #before(slot: Slot): OwnedBytes | undefined | typeof MISS {
-    return this.#read(slot, this.#main - 1);
+  #before(slot: Slot, isLent = false): Uint8Array | undefined | typeof MISS {
+    const row = this.#read(slot, this.#main - 1);
+    return isLent || row === undefined || row === MISS ? row : retained(row);
   }
 
   /** The newest value of a live slot. */
   value(slot: Slot): OwnedBytes | typeof MISS {
-    return defined(this.#read(slot, this.#main), 'the key must be live');
+    const row = defined(this.#read(slot, this.#main), 'the key must be live');
+    return row === MISS ? MISS : retained(row);
   }
 
-  /** The key's row as of `revision`, if it has one. */
-  #read(slot: Slot, revision: Revision): OwnedBytes | undefined | typeof MISS {
+  /** The key's lent row as of `revision`, if it has one. */
+  #read(slot: Slot, revision: Revision): Uint8Array | undefined | typeof MISS {
     const at = this.#ports.index.at(slot, revision);
     if (at === undefined) return undefined;
     const row = this.#previous.row({ slot, main: at.main, sub: at.sub });
     this.bytesRead += row?.length ?? 0;
-    return row === undefined ? MISS : retained(row);
+    return row ?? MISS;
+  }
+
+  /** Whether the txn has yielded after a change. The watch hub then encodes its changes at once. */
+  get #isStaging(): boolean {
+    return this.#revisions.isIndexAhead === true;
+  }
+
+  /** Ends a run of deletes. */
+  stage(): void {
+    if (this.#isStaging) this.#ports.sink.stage(this.#main, this.#changes.splice(0));
   }
 
   /**
@@ -155,7 +172,7 @@ export class WriteTxn {
     if (this.#nextSub === 0) return;
     this.#revisions.isIndexAhead = true;
     this.#ports.buffer.hold();
-    this.#ports.sink.stage(this.#main, this.#changes.splice(0));
+    this.stage();
   }
 
   /** Publishes the new revision, if anything changed. Returns the store's revision. */
@@ -163,7 +180,7 @@ export class WriteTxn {
     if (this.#nextSub === 0) return this.#revisions.current;
     assert(this.#revisions.current === this.#main - 1, 'write txns must not overlap');
     this.#revisions.current = this.#main;
-    if (this.#revisions.isIndexAhead === true) {
+    if (this.#isStaging) {
       this.#revisions.isIndexAhead = false;
       this.#ports.buffer.release();
     }

@@ -286,7 +286,7 @@ export class SafetyMonitor {
     const stage = hub.stage.bind(hub);
     const staged: Parameters<typeof stage>[1][number][] = [];
     hub.stage = (revision, changes) => {
-      staged.push(...changes);
+      for (const change of changes) staged.push({ ...change, prevKv: change.prevKv?.slice() });
       this.#suspended.add(machine);
       this.#events.suspended(machine);
       stage(revision, changes);

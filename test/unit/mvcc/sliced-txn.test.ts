@@ -393,3 +393,22 @@ describe('a read-only txn that compares a range', () => {
     await harness.close();
   });
 });
+
+it('MVCC-I13: a long delete, and puts that reuse its memory in the same slice -> each event has its own prev_kv', async () => {
+  const harness = await StoreHarness.open({ store: { sliceKeysMax: 200 }, valueBytesMax: 1 << 22 });
+  const valueOf = (key: string): string => key.padEnd(20, key);
+  const keys = Array.from({ length: 350 }, (_, at) => `k${1000 + at}`);
+  // In this order, the cache's slabs become empty only in the second slice.
+  for (const at of keys.keys()) {
+    const key = keys[(at * 201) % keys.length] ?? '';
+    harness.put(key, valueOf(key));
+  }
+  const puts = keys.slice(0, 40).map((key) => put(`other-${key}`, { value: new Uint8Array(20) }));
+  runSteps(harness.store.txn(TxnRequest.create({ success: [remove(), ...puts] })));
+  const events = harness.now.sink.commits.at(-1)?.changes.slice(0, keys.length) ?? [];
+  assert.deepEqual(
+    events.map(({ prevKv }) => latin1(KeyValue.decode(prevKv ?? assert.fail()).value)),
+    keys.map(valueOf),
+  );
+  await harness.close();
+});

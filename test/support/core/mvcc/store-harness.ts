@@ -79,7 +79,7 @@ export class RecordingSink implements ChangeSink {
   }
 
   stage(_revision: number, changes: readonly Change[]): void {
-    this.#staged.push(...changes);
+    for (const change of changes) this.#staged.push({ ...change, prevKv: change.prevKv?.slice() });
   }
 
   committed(revision: number, changes: readonly Change[]): void {
