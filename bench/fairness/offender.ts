@@ -7,7 +7,7 @@ const CLIENTS = 6;
 /** Per client. */
 const IN_FLIGHT = 8;
 
-const [endpoints = '', offence] = process.argv.slice(2) as [string, Offence];
+const [endpoints, offence] = process.argv.slice(2) as [string, Offence];
 const clients = Array.from({ length: CLIENTS }, () => clientOf(endpoints, OFFENDER));
 // The first call logs in.
 for (const client of clients)

@@ -1,7 +1,9 @@
 /**
  * `npm run bench -- fairness`: three teams share three members. Measures the calls of two quiet teams,
- * alone and while the third misbehaves, in alternating turns. Each offence gets new clusters.
+ * alone and while the third misbehaves, in alternating turns. Each offence gets new clusters. Its first
+ * turn is reported apart: it has the offender's bursts, and the members compile the code that it needs.
  */
+
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { rmSync, writeFileSync } from 'node:fs';
@@ -15,10 +17,12 @@ import {
   PermissionType,
 } from '../../src/pb/index.ts';
 import type { Session } from '../../src/server/client/session.ts';
+import { type LiveCluster } from '../../test/support/live-cluster.ts';
 import { temporaryFolder } from '../../test/support/processes.ts';
 import { clientOf, keysOf, OFFENDER, QUIET_TEAMS } from '../fairness/clients.ts';
 import { OFFENCES, type Offence, STORED } from '../fairness/offences.ts';
 import { chosen, parseSuiteOptions, positive } from '../run/chosen.ts';
+import { startCpuMeter } from '../run/cpu-meter.ts';
 import { launchCluster } from '../run/launch-cluster.ts';
 import { percentile } from '../statistics.ts';
 
@@ -47,12 +51,13 @@ const LIMITS = [
 const OPTIONS = {
   servers: { type: 'string', default: 'etcd,etcd-ts' },
   offences: { type: 'string', default: Object.keys(OFFENCES).join() },
-  rounds: { type: 'string', default: '3' },
+  rounds: { type: 'string', default: '2' },
 } as const;
 
 interface Calls {
   readonly delaysMs: number[];
   failed: number;
+  memberCpuUs: number;
 }
 
 /** Puts and gets of one key, for one turn. */
@@ -82,16 +87,20 @@ async function onboard(root: Session): Promise<void> {
   await root.call(auth.AuthEnable, {});
 }
 
-async function measure(endpoints: string, offence: Offence, rounds: number) {
+async function measure({ endpoints, members }: LiveCluster, offence: Offence, rounds: number) {
   const clients = QUIET_TEAMS.flatMap((team) =>
     Array.from({ length: CLIENTS_PER_TEAM }, () => clientOf(endpoints, team)),
   );
-  const none = (): Calls => ({ delaysMs: [], failed: 0 });
-  const turn = (calls: Calls) => Promise.all(clients.map((one, at) => work(one, at, calls)));
-  const [alone, beside] = [none(), none()];
+  const none = (): Calls => ({ delaysMs: [], failed: 0, memberCpuUs: 0 });
+  const turn = async (calls: Calls): Promise<void> => {
+    const used = startCpuMeter(members.map(({ pid }) => pid));
+    await Promise.all(clients.map((one, at) => work(one, at, calls)));
+    for (const us of used().memberUs) calls.memberCpuUs += us;
+  };
+  const [alone, onset, beside] = [none(), none(), none()];
   await turn(none());
-  for (let round = 0; round < rounds; round++) {
-    await turn(alone);
+  for (let round = 0; round <= rounds; round++) {
+    if (round > 0) await turn(alone);
     // A real one has machines of its own: here it gets the CPU that is left.
     const offender = spawn(
       'nice',
@@ -101,7 +110,7 @@ async function measure(endpoints: string, offence: Offence, rounds: number) {
       },
     );
     await once(offender.stdout, 'data');
-    await turn(beside);
+    await turn(round === 0 ? onset : beside);
     offender.kill();
     await pause(1000);
   }
@@ -109,9 +118,13 @@ async function measure(endpoints: string, offence: Offence, rounds: number) {
   const p99 = ({ delaysMs }: Calls): number => percentile(Float64Array.from(delaysMs).sort(), 0.99);
   return {
     'p99 alone, ms': p99(alone).toFixed(1),
+    'p99 at onset, ms': p99(onset).toFixed(1),
     'p99 beside, ms': p99(beside).toFixed(1),
     ratio: (p99(beside) / p99(alone)).toFixed(2),
-    'failed calls': alone.failed + beside.failed,
+    'CPUs alone, beside': [alone, beside]
+      .map(({ memberCpuUs }) => (memberCpuUs / (1000 * rounds * TURN_MS)).toFixed(2))
+      .join(', '),
+    'failed calls': alone.failed + onset.failed + beside.failed,
   };
 }
 
@@ -121,7 +134,7 @@ async function measureServer(server: string, limitsFile: string, offence: Offenc
   const [before, root] = [clientOf(cluster.endpoints, 'root'), clientOf(cluster.endpoints, 'root')];
   try {
     await onboard(before);
-    const figures = await measure(cluster.endpoints, offence, rounds);
+    const figures = await measure(cluster, offence, rounds);
     const { alarms } = await root.call(MaintenanceService.methods.Alarm, {});
     return { offence, server, ...figures, alarms: alarms.length };
   } finally {

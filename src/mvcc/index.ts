@@ -17,7 +17,7 @@ export { KeyIndex, type KeySpan, NO_SLOT } from './key-index.ts';
 export type { Caller, ChangeSink, RangeOutlet, RangeOutline } from './ports.ts';
 export { keyOrSpan } from './range/key-or-span.ts';
 export { RangeBudget } from './range/range-budget.ts';
-export { keysToFetch } from './range/range-order.ts';
+export { hasRevisionFilter, keysToFetch } from './range/range-order.ts';
 export type { RangePart } from './range/range-query.ts';
 export type { RangeResult } from './range/range-reader.ts';
 export {

@@ -29,6 +29,8 @@ export class Limit {
   readonly accounts: Map<string, Account> = new Map();
   /** Kept across reloads. `reported` counts what `mode: report` would have rejected. */
   readonly counts: { rejected: number; reported: number };
+  /** Of the requests whose rejections are being delayed. */
+  delayedBytes = 0;
   loggedMs: number = -Infinity;
 
   constructor(rule: LimitRule, previous?: Limit) {

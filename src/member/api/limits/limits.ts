@@ -57,7 +57,7 @@ export class Limits {
   constructor({ member, callers, scheduler, logger }: LimitsPorts) {
     const rejections = new Rejections({ clock: member.clock, scheduler, logger });
     const countOf = (limit: Limit) => this.#counts.get(limit);
-    this.rates = new RateLimiter({ member, callers, rejections, countOf });
+    this.rates = new RateLimiter({ member, callers, scheduler, rejections, countOf });
     this.leases = new LeaseLimits(member, rejections);
     this.#member = member;
     this.#quotas = new PrefixQuotas(member, rejections);

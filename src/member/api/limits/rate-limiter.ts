@@ -2,11 +2,13 @@
  * Enforces the rates. A call must pass every rule that matches it, or it is rejected with
  * ResourceExhausted. Each member keeps its own token buckets.
  */
+
 import type { Identity } from '../../../auth/index.ts';
 import { CodedError } from '../../../base/coded-error.ts';
+import { type Scheduler } from '../../../base/ports/scheduler.ts';
 import type { Call } from '../../../grpc/index.ts';
 import type { KeySpan, PrefixCount } from '../../../mvcc/index.ts';
-import type { PutRequest } from '../../../pb/index.ts';
+import type { PutRequest, RangeRequest } from '../../../pb/index.ts';
 import { type KeyRequest, keyDenial } from '../../apply/key-permissions.ts';
 import { type Rate, REQUEST_RATES } from '../../config/limits-file.ts';
 import type { Member } from '../../runtime/member.ts';
@@ -15,6 +17,7 @@ import { type Callers, clientOf } from '../callers.ts';
 import { type Account, type Client, type Limit, LimitIndex } from './limit.ts';
 import { type Excess, type Origin, type Rejections, rejects } from './rejections.ts';
 import {
+  expectedBytes,
   isDeletion,
   isRange,
   isWithin,
@@ -29,7 +32,13 @@ import {
 } from './request-cost.ts';
 import type { TokenBucket } from './token-bucket.ts';
 
+/** Smaller responses are not worth a timer: a burst of them is limited by the calls in flight. */
+const EXPECTED_BYTES_MIN = 32 * 1024;
+/** A read that fails is never charged, so its expected size counts only for this long. */
+const EXPECTED_MS = 1000;
+
 export interface RateLimiterPorts {
+  readonly scheduler: Scheduler;
   readonly member: Member;
   readonly callers: Callers;
   readonly rejections: Rejections;
@@ -105,7 +114,7 @@ export class RateLimiter {
     const excesses = buckets
       .filter(([, bucket]) => bucket.waitMs(nowMs) >= 0)
       .map(([limit, bucket]) => excessOf(limit, 'logins', bucket.waitMs(nowMs)));
-    if (this.#rejectIfExceeded(call, excesses)) return false;
+    if (this.#rejectIfExceeded(call, excesses, 0)) return false;
     for (const [, bucket] of buckets) if (bucket.waitMs(nowMs) < 0) bucket.spend(nowMs, 1);
     return true;
   }
@@ -147,16 +156,19 @@ export class RateLimiter {
 
   /** Checks all matching rules before charging any, so that a rejected call costs no tokens. */
   #admit(pending: PendingCall, identity: Identity): boolean {
-    const { call } = pending;
-    const charges = this.#chargesOf(pending, identity);
+    const { call, method, request } = pending;
+    const operation = keyRequestOf(method, request);
+    const charges = this.#chargesOf(pending, operation, identity);
     if (charges.length === 0) return true;
     const nowMs = this.#nowMs;
     const excesses = excessesOf(charges, nowMs);
-    if (this.#rejectIfExceeded(call, excesses)) return false;
+    if (this.#rejectIfExceeded(call, excesses, request.length)) return false;
     const paid = spend(charges, excesses, nowMs);
+    const settle = operation?.kind === 'range' ? this.#expect(paid, operation.request) : undefined;
     // The size of a response is known only later, so its handler charges it, perhaps in parts.
     let chargedBytes = 0;
     call.charge = (bytes) => {
+      settle?.();
       for (const { account, share } of paid) {
         const dueBytes = Math.min(bytes, share.responseBytes - chargedBytes);
         if (dueBytes > 0) account.buckets.bytes?.spend(this.#nowMs, dueBytes);
@@ -166,10 +178,33 @@ export class RateLimiter {
     return true;
   }
 
-  #chargesOf({ call, method, request }: PendingCall, identity: Identity): Charge[] {
+  /** Otherwise any number of large reads that arrive together would pass. Returns what ends it. */
+  #expect(charges: readonly Charge[], request: RangeRequest): (() => void) | undefined {
+    if (charges.every(({ account }) => account.buckets.bytes === undefined)) return undefined;
+    const bytes = expectedBytes(request, this.#ports.member.store);
+    if (bytes < EXPECTED_BYTES_MIN) return undefined;
+    const add = (sign: 1 | -1): void => {
+      for (const { account, share } of charges)
+        if (account.buckets.bytes !== undefined)
+          account.buckets.bytes.expected += sign * Math.floor(Math.min(bytes, share.responseBytes));
+    };
+    let isSettled = false;
+    const settle = (): void => {
+      if (!isSettled) add(-1);
+      isSettled = true;
+    };
+    add(1);
+    this.#ports.scheduler.after(EXPECTED_MS, settle);
+    return settle;
+  }
+
+  #chargesOf(
+    { call, method, request }: PendingCall,
+    operation: KeyRequest | undefined,
+    identity: Identity,
+  ): Charge[] {
     const { member, countOf } = this.#ports;
     const client = clientOf(call, identity);
-    const operation = keyRequestOf(method, request);
     const index = this.#indexes[sideOf(method, operation)];
     const keys = operation === undefined ? [] : keysOf(operation);
     const whole = wholeShare(keys, request.length, member.store);
@@ -193,12 +228,14 @@ export class RateLimiter {
     return keyDenial(operation, identity, this.#ports.member) === undefined ? limits : [];
   }
 
-  #rejectIfExceeded(call: Call, excesses: readonly RateExcess[]): boolean {
+  #rejectIfExceeded(call: Call, excesses: readonly RateExcess[], bytes: number): boolean {
     const { rejections } = this.#ports;
     const excess = rejections.judge(excesses, call);
     if (excess === undefined) return false;
     const message = `etcdserver: too many requests: ${excess.reason}; retry in ${Math.floor(excess.waitMs) + 1}ms`;
-    rejections.delay(call, () => call.fail({ code: 'ResourceExhausted', message }));
+    rejections.delay(excess.limit, { origin: call, bytes }, () =>
+      call.fail({ code: 'ResourceExhausted', message }),
+    );
     return true;
   }
 }

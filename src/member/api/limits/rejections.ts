@@ -9,11 +9,14 @@ import type { Limit } from './limit.ts';
  * would cost more CPU than one that is served.
  */
 const DELAY_MS = 250;
+/** Large requests wait longer, up to a maximum, so that a rule's retries bring about this many bytes. */
+const RETRIED_BYTES_PER_MS = 2000;
+const DELAY_MS_MAX = 3000;
 /** Its multiples, modulo 1, spread evenly: jitter without a random source. */
 const GOLDEN_RATIO = 0.618;
 /** Limits for the requests that are delayed at a time. Further ones are rejected without delay. */
 export const DELAYED_REJECTIONS_MAX = 10_000;
-const DELAYED_BYTES_MAX = 32 * 1024 * 1024;
+const DELAYED_BYTES_MAX = 64 * 1024 * 1024;
 /** Minimum time between two warnings about the same rule. */
 const WARNING_INTERVAL_MS = 10_000;
 
@@ -28,6 +31,11 @@ export interface Origin {
   readonly user?: string | undefined;
   readonly peer?: string;
   readonly timeoutMs?: number | undefined;
+}
+
+interface DelayedRequest {
+  readonly origin: Origin;
+  readonly bytes: number;
 }
 
 export interface RejectionPorts {
@@ -64,27 +72,32 @@ export class Rejections {
    */
   judgeTwice(
     find: () => readonly Excess[],
-    request: { readonly origin: Origin; readonly bytes: number },
+    request: DelayedRequest,
     done: (rejecting: Excess | undefined) => void,
   ): void {
     const { origin, bytes } = request;
     const excesses = find();
-    if (rejects(excesses)) this.delay(origin, () => done(this.judge(find(), origin)), bytes);
-    else done(this.judge(excesses, origin));
+    const limit = excesses.find((excess) => excess.limit.isEnforced)?.limit;
+    if (limit === undefined) done(this.judge(excesses, origin));
+    else this.delay(limit, { origin, bytes }, () => done(this.judge(find(), origin)));
   }
 
-  /** `bytes` is the memory that `next` holds. */
-  delay({ timeoutMs = Infinity }: Origin, next: () => void, bytes = 0): void {
+  delay(limit: Limit, { origin, bytes }: DelayedRequest, next: () => void): void {
     const delayed = this.#delayed;
+    const baseMs = Math.min(limit.delayedBytes / RETRIED_BYTES_PER_MS, DELAY_MS_MAX);
     // Jitter, so that rejected clients do not all retry at once.
-    const spreadMs = DELAY_MS * (1 + ((delayed.ever++ * GOLDEN_RATIO) % 1));
+    const spreadMs = Math.max(baseMs, DELAY_MS) + DELAY_MS * ((delayed.ever++ * GOLDEN_RATIO) % 1);
     const hasRoom = delayed.calls < DELAYED_REJECTIONS_MAX && delayed.bytes < DELAYED_BYTES_MAX;
-    delayed.calls++;
-    delayed.bytes += bytes;
+    const count = (sign: 1 | -1): void => {
+      delayed.calls += sign;
+      delayed.bytes += sign * bytes;
+      limit.delayedBytes += sign * bytes;
+    };
+    count(1);
     // Stay well within the call's deadline, so that the client sees this error and not a timeout.
-    this.#ports.scheduler.after(hasRoom ? Math.min(spreadMs, timeoutMs / 2) : 0, () => {
-      delayed.calls--;
-      delayed.bytes -= bytes;
+    const delayMs = hasRoom ? Math.min(spreadMs, (origin.timeoutMs ?? Infinity) / 2) : 0;
+    this.#ports.scheduler.after(delayMs, () => {
+      count(-1);
       next();
     });
   }

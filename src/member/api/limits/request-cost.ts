@@ -4,6 +4,7 @@ import { utf8Bytes } from '../../../base/utf8.ts';
 import { RpcError } from '../../../grpc/index.ts';
 import {
   clipped,
+  hasRevisionFilter,
   isReadTxn,
   type KeySpan,
   keysToFetch,
@@ -25,6 +26,9 @@ import type { Method } from '../methods.ts';
 
 /** Assumed for a row without its value, unless the prefix's whole rows are shorter. */
 const KEY_ONLY_BYTES = 128;
+
+/** The rows whose sizes stand for those of a whole range. */
+const SAMPLED_ROWS = 4;
 
 /** A put, a delete, a range or a comparison. As in etcd, a `rangeEnd` of `\0` means no upper bound. */
 export interface Keys extends Partial<RangeRequest> {
@@ -114,6 +118,20 @@ export function wholeShare(keys: readonly Keys[], requestBytes: number, store: S
   return { requestBytes, responseBytes: Infinity, rangeKeys };
 }
 
+/** A rough size of the response to a Range. 0 if it is not known to return whole rows. */
+export function expectedBytes(request: RangeRequest, { browser }: Store): number {
+  if (request.countOnly || request.keysOnly || hasRevisionFilter(request)) return 0;
+  if (!isRange(request)) return browser.rowBytes(request.key);
+  const spans = [spanOf(request)];
+  const rows = rowsReturned(request, browser.count(spans));
+  const sample = browser.keys(spans, 0, SAMPLED_ROWS).map((key) => browser.rowBytes(key));
+  return rows === 0 ? 0 : rows * Math.min(...sample);
+}
+
+function rowsReturned({ limit = 0 }: Keys, rows: number): number {
+  return limit > 0 ? Math.min(rows, limit) : rows;
+}
+
 export function isWithin(keys: Keys, { start, end }: KeySpan): boolean {
   if (compareBytes(keys.key, start) < 0) return false;
   if (end === undefined) return true;
@@ -143,8 +161,7 @@ export function prefixShare(
     if (!isRange(some)) responseBytes += isOwn ? store.browser.rowBytes(some.key) : 0;
     else {
       const rowBytes = Math.min(averageBytes, some.keysOnly === true ? KEY_ONLY_BYTES : Infinity);
-      const { limit = 0 } = some;
-      responseBytes += rowBytes * (limit > 0 ? Math.min(rows, limit) : rows);
+      responseBytes += rowBytes * rowsReturned(some, rows);
     }
   }
   if (!isNamed) return undefined;

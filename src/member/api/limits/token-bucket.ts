@@ -15,6 +15,8 @@ const WINDOW_MS = 10_000;
 
 export class TokenBucket {
   readonly perSecond: number;
+  /** The tokens that admitted reads are expected to spend. They count as spent meanwhile. */
+  expected = 0;
   /** When the bucket is full again. Storing a time instead of a count (as in GCRA) needs no refill step. */
   #paidMs = -Infinity;
   readonly #guarantee = { sinceMs: -Infinity, tokens: 0 };
@@ -26,7 +28,8 @@ export class TokenBucket {
 
   /** The time until calls are admitted again; negative while they are. */
   waitMs(nowMs: number): number {
-    return this.#paidMs - BURST_MS - nowMs;
+    const expectedMs = (1000 * this.expected) / this.perSecond;
+    return Math.max(this.#paidMs, nowMs) + expectedMs - BURST_MS - nowMs;
   }
 
   /** Takes tokens, whether or not there are enough. */

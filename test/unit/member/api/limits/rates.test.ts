@@ -221,6 +221,39 @@ describe('rate limits', () => {
     }
   });
 
+  it('large reads that arrive together -> each is admitted by the size of those before it', async () => {
+    const { sim, send, limits } = await limitedBy('bytes-per-second: 100kB');
+    for (let at = 0; at < 60; at++) await written(sim, `/b/${at}`, 'v'.repeat(1000));
+    const list = (revision = 0) =>
+      send(KVService.methods.Range, { ...keys('/b/', '/b0'), serializable: false, revision });
+    const calls = Array.from({ length: 20 }, () => list());
+    await sim.until(() => calls.every(({ isOver }) => isOver));
+    assert.deepEqual(rejections(limits), [18]);
+    await sim.pass(2000);
+    // These fail, and so are never charged.
+    for (let at = 0; at < 2; at++) list(1000);
+    await sim.pass(1100);
+    list();
+    assert.deepEqual(rejections(limits), [18]);
+  });
+
+  it('large rejected requests wait longer, and delay no other rule', async () => {
+    const { sim, send, limits } = await limitedBy('requests-per-second: 1');
+    await useRules(
+      limits,
+      'prefix: a, requests-per-second: 1',
+      'prefix: b, requests-per-second: 1',
+    );
+    const put = (key: string, bytes: number) =>
+      send(KVService.methods.Put, { key: utf8Bytes(key), value: new Uint8Array(bytes) });
+    const large = Array.from({ length: 6 }, () => put('a', 1_000_000)).at(-1);
+    const small = [put('b', 1), put('b', 1)].at(-1);
+    await sim.pass(1000);
+    assert.deepEqual([large?.isOver, small?.failure?.code], [false, 'ResourceExhausted']);
+    await sim.pass(1500);
+    assert.equal(large?.failure?.code, 'ResourceExhausted');
+  });
+
   it('the ranges of a txn that writes are charged', async () => {
     const { sim, send, served } = await limitedBy('bytes-per-second: 5kB');
     const list = RequestOp.create({ requestRange: RangeRequest.create(keys('/a/', '/a0')) });
