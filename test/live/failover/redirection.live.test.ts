@@ -29,6 +29,7 @@ const CALLS = 40;
 
 let folder: string;
 let steady: string;
+let oneEndpoint: string;
 
 /** The first member is the one that fails. */
 interface Scene {
@@ -180,7 +181,9 @@ describe("etcd's Go client and a member that cannot serve", {
   const cuts = { skip: networkSkipReason() };
   before(async () => {
     folder = temporaryFolder();
+    // Not in a test, where the build would take the CPUs from the test beside it.
     steady = await buildGoClient(folder, 'steady');
+    oneEndpoint = await buildGoClient(folder, 'one-endpoint');
   });
   after(() => rmSync(folder, { recursive: true }));
 
@@ -234,7 +237,6 @@ describe("etcd's Go client and a member that cannot serve", {
   });
 
   it('one endpoint, cut off: local reads are served, and a put waits out 5 s', cuts, async (t) => {
-    const program = await buildGoClient(folder, 'one-endpoint');
     const scene = await startCutScene(t, new SwitchedNetwork(3));
     const { cluster, sick } = scene;
     await cluster.moveLeader(scene.healthy);
@@ -243,7 +245,7 @@ describe("etcd's Go client and a member that cannot serve", {
     scene.inject();
     await untilRedirecting(scene, /^cut-off SERVING$/);
 
-    const client = new GoProcess(program, [sick.endpoint, 'k']);
+    const client = new GoProcess(oneEndpoint, [sick.endpoint, 'k']);
     t.after(() => client.kill());
     await until('the client puts', () => {
       client.checkNotFailed();
