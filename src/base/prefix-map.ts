@@ -1,5 +1,5 @@
 /** Finds the values whose prefixes concern a key or a range, by binary search. */
-import { compareBytes, matchLength } from './bytes.ts';
+import { compareBytes, concatBytes, matchLength } from './bytes.ts';
 
 interface Entry<Value> {
   readonly prefix: Uint8Array;
@@ -14,6 +14,9 @@ const NONE: readonly never[] = [];
 
 export class PrefixMap<Value> {
   readonly #entries: Entry<Value>[] = [];
+  /** All prefixes in order, and where each begins: a search then touches few cache lines. */
+  readonly #bytes: Uint8Array;
+  readonly #offsets: number[] = [0];
 
   /** Several values may have the same prefix. */
   constructor(values: readonly Value[], prefixOf: (value: Value) => Uint8Array) {
@@ -21,11 +24,9 @@ export class PrefixMap<Value> {
       const prefix = prefixOf(value);
       const parent = longestPrefixOf(prefix, this.#entries.at(-1));
       this.#entries.push({ prefix, value, parent, covering: [...(parent?.covering ?? []), value] });
+      this.#offsets.push((this.#offsets.at(-1) as number) + prefix.length);
     }
-  }
-
-  get size(): number {
-    return this.#entries.length;
+    this.#bytes = concatBytes(this.#entries.map(({ prefix }) => prefix));
   }
 
   /** The values of the prefixes that `key` begins with. Allocates nothing. */
@@ -47,11 +48,28 @@ export class PrefixMap<Value> {
 
   /** The number of prefixes that sort at or before `key`. */
   #countUpTo(key: Uint8Array): number {
+    const bytes = this.#bytes;
+    const offsets = this.#offsets;
     let low = 0;
+    // The bytes that `key` shares with both bounds are the same in every prefix between them.
+    let sharedWithLow = 0;
+    let sharedWithHigh = 0;
     for (let high = this.#entries.length; low < high;) {
       const middle = (low + high) >>> 1;
-      if (compareBytes((this.#entries[middle] as Entry<Value>).prefix, key) <= 0) low = middle + 1;
-      else high = middle;
+      const start = offsets[middle] as number;
+      const length = (offsets[middle + 1] as number) - start;
+      let at = Math.min(sharedWithLow, sharedWithHigh);
+      while (at < length && at < key.length && bytes[start + at] === key[at]) at++;
+      if (
+        at === length ||
+        (at < key.length && (bytes[start + at] as number) < (key[at] as number))
+      ) {
+        low = middle + 1;
+        sharedWithLow = at;
+      } else {
+        high = middle;
+        sharedWithHigh = at;
+      }
     }
     return low;
   }

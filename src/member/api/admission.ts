@@ -61,7 +61,7 @@ export class Admission {
     const stream = this.#method.requestStream ? (call as BidiCall) : undefined;
     stream?.pause();
     const resume = (): void => {
-      if (!this.admits(call, request, ports.status, { ...enforcer, from: at + 1 })) return;
+      if (!this.admits(call, request, ports.status, { ports, handler, from: at + 1 })) return;
       handler(call, request);
       stream?.resume();
     };

@@ -87,8 +87,13 @@ export class RateLimiter {
     });
   }
 
-  /** Charges an authorized put of a bundle. False, without any effect, if {@link enforce} must decide. */
-  admitsPut(client: Client, { key }: Pick<PutRequest, 'key'>, requestBytes: number): boolean {
+  /** Charges an authorized put, at less cost than the general path. False, without any effect, if {@link enforce} must decide. */
+  admitsPut(
+    client: Client,
+    { key }: Pick<PutRequest, 'key'>,
+    requestBytes: number,
+    origin: Origin = client,
+  ): boolean {
     if (!this.limitsWrites) return true;
     const share = { requestBytes, responseBytes: 0, rangeKeys: undefined };
     const charges = this.#indexes.writes
@@ -98,7 +103,7 @@ export class RateLimiter {
     const nowMs = this.#nowMs;
     const excesses = excessesOf(charges, nowMs);
     if (rejects(excesses)) return false;
-    this.#ports.rejections.judge(excesses, client);
+    this.#ports.rejections.judge(excesses, origin);
     spend(charges, excesses, nowMs);
     return true;
   }
@@ -158,6 +163,12 @@ export class RateLimiter {
   #admit(pending: PendingCall, identity: Identity): boolean {
     const { call, method, request } = pending;
     const operation = keyRequestOf(method, request);
+    if (
+      operation?.kind === 'put' &&
+      keyDenial(operation, identity, this.#ports.member) === undefined
+    )
+      if (this.admitsPut(clientOf(call, identity), operation.request, request.length, call))
+        return true;
     const charges = this.#chargesOf(pending, operation, identity);
     if (charges.length === 0) return true;
     const nowMs = this.#nowMs;

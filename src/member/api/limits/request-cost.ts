@@ -47,7 +47,8 @@ export interface Share {
 
 /** Like `operationOf`. A lock or an election counts as a put or a get of its name. */
 export function keyRequestOf(method: Method, bytes: Uint8Array): KeyRequest | undefined {
-  if (!/\.(Lock|Election)\//.test(method.path)) return operationOf(method, bytes);
+  if (method.operation !== undefined || !/\.(Lock|Election)\//.test(method.path))
+    return operationOf(method, bytes);
   const request = decoded(method.request, bytes, 'unary');
   if (request instanceof RpcError) return undefined;
   const { name, leader, value } = request as Partial<CampaignRequest & ProclaimRequest>;

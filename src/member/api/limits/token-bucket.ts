@@ -19,8 +19,12 @@ export class TokenBucket {
   expected = 0;
   /** When the bucket is full again. Storing a time instead of a count (as in GCRA) needs no refill step. */
   #paidMs = -Infinity;
-  readonly #guarantee = { sinceMs: -Infinity, tokens: 0 };
-  readonly #window = { number: 0, spent: 0, previous: 0 };
+  #guaranteedSinceMs = -Infinity;
+  #guaranteed = 0;
+  /** The number of the current window, and the tokens spent in it and in the previous one. */
+  #window = 0;
+  #spent = 0;
+  #spentBefore = 0;
 
   constructor(perSecond: number) {
     this.perSecond = perSecond;
@@ -35,39 +39,37 @@ export class TokenBucket {
   /** Takes tokens, whether or not there are enough. */
   spend(nowMs: number, tokens: number): void {
     this.#paidMs = Math.max(this.#paidMs, nowMs) + (1000 * tokens) / this.perSecond;
-    this.#windowAt(nowMs).spent += tokens;
+    this.#advanceWindow(nowMs);
+    this.#spent += tokens;
   }
 
   /** The tokens that work which can wait may take now, with {@link spendSpare}. */
   spare(nowMs: number): number {
-    const guarantee = this.#guarantee;
-    if (nowMs >= guarantee.sinceMs + BURST_MS && this.waitMs(nowMs) < BURST_MS) {
-      guarantee.sinceMs = nowMs;
-      guarantee.tokens = (GUARANTEED_MS * this.perSecond) / 1000;
+    if (nowMs >= this.#guaranteedSinceMs + BURST_MS && this.waitMs(nowMs) < BURST_MS) {
+      this.#guaranteedSinceMs = nowMs;
+      this.#guaranteed = (GUARANTEED_MS * this.perSecond) / 1000;
     }
     const freeMs = BURST_MS - RESERVED_MS - Math.max(0, this.#paidMs - nowMs);
-    return Math.max(0, guarantee.tokens, (freeMs * this.perSecond) / 1000);
+    return Math.max(0, this.#guaranteed, (freeMs * this.perSecond) / 1000);
   }
 
   spendSpare(nowMs: number, tokens: number): void {
-    this.#guarantee.tokens -= tokens;
+    this.#guaranteed -= tokens;
     this.spend(nowMs, tokens);
   }
 
   /** The tokens spent per second, lately. */
   rate(nowMs: number): number {
-    const { number, spent, previous } = this.#windowAt(nowMs);
-    return (1000 * (spent + previous * (number + 1 - nowMs / WINDOW_MS))) / WINDOW_MS;
+    this.#advanceWindow(nowMs);
+    const overlap = this.#window + 1 - nowMs / WINDOW_MS;
+    return (1000 * (this.#spent + overlap * this.#spentBefore)) / WINDOW_MS;
   }
 
-  #windowAt(nowMs: number): { readonly number: number; spent: number; readonly previous: number } {
-    const window = this.#window;
-    const number = Math.floor(nowMs / WINDOW_MS);
-    if (number !== window.number) {
-      window.previous = number === window.number + 1 ? window.spent : 0;
-      window.number = number;
-      window.spent = 0;
-    }
-    return window;
+  #advanceWindow(nowMs: number): void {
+    const window = Math.floor(nowMs / WINDOW_MS);
+    if (window === this.#window) return;
+    this.#spentBefore = window === this.#window + 1 ? this.#spent : 0;
+    this.#spent = 0;
+    this.#window = window;
   }
 }
