@@ -10,6 +10,11 @@ export function denialReason({ code, message }: RpcFailure): string {
   return `rpc error: code = ${code} desc = ${message}`;
 }
 
+/** Whether a cancel reason is that of `max-watchers`, which a new stream would meet again. */
+export function isOverLimit(reason: string): boolean {
+  return reason.startsWith(denialReason({ code: 'ResourceExhausted', message: '' }));
+}
+
 export interface Revocation {
   readonly denial: RpcFailure;
   /** The stream has not logged in, but its client may have credentials that it did not need so far. */

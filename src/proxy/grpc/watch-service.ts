@@ -7,7 +7,7 @@ import { type BidiCall, RpcError, type RpcFailure } from '../../grpc/index.ts';
 import { decoded, type ServiceEntry } from '../../member/api/decoded-request.ts';
 import type { OpenCalls } from '../../member/api/open-calls.ts';
 import { failureOf } from '../../member/api/rpc-errors.ts';
-import { denialReason, failureForRevocation } from '../../member/api/watch-denial.ts';
+import { denialReason, failureForRevocation, isOverLimit } from '../../member/api/watch-denial.ts';
 import { type BacklogMemory, ResponseBacklog } from '../../mvcc/index.ts';
 import {
   KVService,
@@ -162,11 +162,12 @@ class WatchCall {
   }
 
   /**
-   * A member has denied the upstream watcher. If the user lacks the permission, only this watcher ends.
-   * Otherwise the token has expired, and the client must open another stream to log in. A read tells
-   * the two apart, since etcd 3.4 gives both the same cancel reason.
+   * A member has denied the upstream watcher. If it exceeds a limit, or the user lacks the permission,
+   * only this watcher ends. Otherwise the token has expired, and the client must open another stream to
+   * log in. A read tells the last two apart, since etcd 3.4 gives both the same cancel reason.
    */
   async deny(watcher: ClientWatcher, message: string): Promise<void> {
+    if (isOverLimit(message)) return this.end(watcher, { cancelReason: message });
     const expired: RpcFailure = { code: 'Unavailable', message };
     const { metadata } = this;
     if (!hasToken(metadata)) return this.fail(expired);

@@ -18,6 +18,7 @@ import { usersMember } from '../../../support/core/auth/sim-users.ts';
 import { ProxyBench } from '../../../support/proxy/proxy-bench.ts';
 import { FakeUnaryCall } from '../../../support/server/fake-calls.ts';
 import { put } from '../../../support/server/requests.ts';
+import { useRules } from '../../../support/server/sim-limits.ts';
 
 const { Range, Txn } = KVService.methods;
 
@@ -168,5 +169,17 @@ it("a permission is revoked between a watch's check and its creation -> the stre
   assert.equal(watchId, 1n);
   assert.match(cancelReason, /permission denied/);
   await users.told(put(users.sim, 'u', 'after'));
+  await client.until(({ events }) => events.length > 0);
+});
+
+it("a watcher exceeds max-watchers at the member -> only it is cancelled, with the rule's name", async () => {
+  const { users, bench, login } = await started();
+  await useRules(users.sim.limits, 'user: u, max-watchers: 1');
+  const client = bench.watcher(await login('u'));
+  for (const key of ['u', 'u2']) await client.watch(key);
+  const { watchId, cancelReason } = await client.until(({ canceled }) => canceled);
+  assert.equal(watchId, 1n);
+  assert.match(cancelReason, /r0 allows 1 watchers at a time/);
+  await users.as('root').told(put(users.sim, 'u', 'after'));
   await client.until(({ events }) => events.length > 0);
 });
