@@ -8,7 +8,7 @@ import { createReadStream } from 'node:fs';
 import { type FileHandle, open, stat } from 'node:fs/promises';
 import { pipeline, type Readable } from 'node:stream';
 import { createGunzip } from 'node:zlib';
-import { compareBytes } from '../../../base/bytes.ts';
+import { compareBytes, latin1, matchLength } from '../../../base/bytes.ts';
 import type { Revision } from '../../../base/ids.ts';
 import { RpcError } from '../../../grpc/index.ts';
 import { AuditedChange, type AuditedWrite, type KeySearch } from '../../../pb/index.ts';
@@ -68,14 +68,13 @@ export class AuditSearch {
 
   async #searchFileByKey(path: string, search: KeySearch): Promise<void> {
     const highest = this.#highest;
+    const hint = hintOf(search);
     let first: Revision | undefined;
     for await (const text of this.#wholeLines(path)) {
       first ??= this.#begin(text);
       if ((first ?? 0) - OVERLAP > highest) return;
-      const found = text
-        .matchAll(CHANGE)
-        .filter(({ 1: digits }) => Number(digits) <= highest)
-        .flatMap(({ 1: digits, index }) => writesAt(text, index, Number(digits), search))
+      const found = linesWith(hint, text)
+        .flatMap((line) => writesIn(line, highest, search))
         .toArray();
       if (found.length > 0) this.writes = newestWrites([...found, ...this.writes], search.limit);
     }
@@ -153,7 +152,7 @@ export class AuditSearch {
     for (const { 1: digits, index } of text.matchAll(CHANGE)) {
       const revision = Number(digits);
       if (!this.#wanted.has(revision)) continue;
-      const line = lineAt(text, index);
+      const line = parsed(text.slice(text.lastIndexOf('\n', index) + 1, text.indexOf('\n', index)));
       if (line === undefined) continue;
       this.#wanted.delete(revision);
       this.found.push(changeOf(line, revision));
@@ -172,9 +171,31 @@ function changeOf(line: Line, revision: Revision): AuditedChange {
   return AuditedChange.create({ revision, timeMs: Date.parse(ts) || 0, user, address, call });
 }
 
-/** The writes of the line at `index` that name any of `keys`. */
-function writesAt(text: string, index: number, revision: Revision, keys: Keys): AuditedWrite[] {
-  const line = lineAt(text, index);
+/**
+ * Matches every line that can name one of `keys`, so that the others need not be parsed: it has a
+ * range, or a key that begins as they all do. Of that beginning, it takes what the log does not escape.
+ */
+function hintOf({ key, rangeEnd }: Keys): RegExp {
+  const last = rangeEnd.length === 0 ? key : rangeEnd;
+  const shared = matchLength(key, 0, last, 0, Math.min(key.length, last.length));
+  const [plain = ''] = /^[\w/.:-]*/.exec(latin1(key.subarray(0, shared))) ?? [];
+  return new RegExp(`key:\\\\"${RegExp.escape(plain)}|range_end:`, 'g');
+}
+
+/** `text` ends with a line feed. */
+function* linesWith(pattern: RegExp, text: string): Generator<string> {
+  pattern.lastIndex = 0;
+  for (let found = pattern.exec(text); found !== null; found = pattern.exec(text)) {
+    pattern.lastIndex = text.indexOf('\n', found.index);
+    yield text.slice(text.lastIndexOf('\n', found.index) + 1, pattern.lastIndex);
+  }
+}
+
+/** The writes of one line that name any of `keys`, unless its revision is above `highest`. */
+function writesIn(text: string, highest: Revision, keys: Keys): AuditedWrite[] {
+  const [change] = text.matchAll(CHANGE);
+  const revision = Number(change?.[1] ?? Infinity);
+  const line = revision <= highest ? parsed(text) : undefined;
   if (line === undefined) return [];
   return loggedWrites(line)
     .filter((write) => isBelowEnd(write.key, keys) && isBelowEnd(keys.key, write))
@@ -219,8 +240,7 @@ async function searchableLogs(path: string): Promise<string[]> {
 }
 
 /** Undefined for a line that a full disk or the window has cut off. */
-function lineAt(text: string, index: number): Line | undefined {
-  const line = text.slice(text.lastIndexOf('\n', index) + 1, text.indexOf('\n', index));
+function parsed(line: string): Line | undefined {
   try {
     return JSON.parse(line) as Line;
   } catch {

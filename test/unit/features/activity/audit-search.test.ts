@@ -3,6 +3,8 @@ import { rmSync, writeFileSync } from 'node:fs';
 import { it } from 'node:test';
 import { gzipSync } from 'node:zlib';
 import { AuditSearch, rewoundLine } from '../../../../src/features/activity/wiring/audit-search.ts';
+import { KVService } from '../../../../src/pb/index.ts';
+import { requestText } from '../../../../src/server/request-log/audit-log.ts';
 import { temporaryFolder } from '../../../support/processes.ts';
 
 /** Two lines for each revision. Only the second line of an odd revision is a write. */
@@ -80,4 +82,28 @@ it('a search by key finds the newest writes that name it, in all files, but none
   assert.deepEqual(await revisions('', 9), [8, 5, 2]);
   assert.deepEqual(await revisions('c', 9), [8, 5, 3, 2]);
   assert.deepEqual(await revisions('c', 2), [8, 5]);
+});
+
+it('a search by key parses only the lines that can name it, also if the log escapes the key', async (t) => {
+  const directory = temporaryFolder();
+  t.after(() => rmSync(directory, { recursive: true }));
+  const { path, request } = KVService.methods.Put;
+  const keys = ['/a.b', '/a"b', '/a/\u00e9', '/axb', '/b', '\\'];
+  const lines = keys.map((key, at) => {
+    const text = requestText(path, request.encode(request.create({ key: Buffer.from(key) })));
+    return `${JSON.stringify({ call: path, request: text, revision: at + 2, changed: true })}\n`;
+  });
+  writeFileSync(`${directory}/audit.log`, lines.join(''));
+  const revisions = async (key: string, end = '') => {
+    const search = new AuditSearch([], new AbortController().signal);
+    const range = { key: Buffer.from(key), rangeEnd: Buffer.from(end) };
+    await search.runByKey(`${directory}/audit.log`, { ...range, maxRevision: 9, limit: 9 });
+    return search.writes.map(({ change }) => change?.revision);
+  };
+  for (const [at, key] of keys.entries()) assert.deepEqual(await revisions(key), [at + 2]);
+  assert.deepEqual(await revisions('/a', '/b'), [5, 4, 3, 2]);
+  assert.deepEqual(await revisions('/b', '\0'), [7, 6]);
+  const parse = t.mock.method(JSON, 'parse');
+  await revisions('/a.b');
+  assert.equal(parse.mock.callCount(), 1);
 });
