@@ -96,6 +96,7 @@ class WatchCall implements OpenWatch, ReviewedStream {
     this.#limits = ports.limits.openStream(call, () => this.#resumePaused());
     this.#stream = hub.openStream({
       pace: this.#limits,
+      onCompacted: () => this.#countWatchers(),
       send: this.#sink((response) => this.#send(response)),
       sendMany: sendMany && this.#sink(sendMany),
       restriction: ports.v2Protection.restrictionFor(() => this.#username ?? ''),
@@ -168,7 +169,7 @@ class WatchCall implements OpenWatch, ReviewedStream {
       for (const id of denied)
         yield this.#inHub(() => this.#stream.revoke(id, denialReason(denial)));
     }
-    this.#limits.count(this.watchers);
+    this.#countWatchers();
     this.#inHub(() => this.#stream.release());
     this.#continue();
   }
@@ -208,6 +209,10 @@ class WatchCall implements OpenWatch, ReviewedStream {
       }
       return false;
     };
+  }
+
+  #countWatchers(): void {
+    this.#limits.count(this.#stream.activeSize);
   }
 
   #resumePaused(): boolean {
@@ -296,7 +301,7 @@ class WatchCall implements OpenWatch, ReviewedStream {
       this.#call.pause();
       return;
     }
-    if (!this.#isClosed) this.#limits.count(this.watchers);
+    this.#countWatchers();
     const { createRequest } = request;
     const { streams, catchUp } = this.#ports;
     if (createRequest !== undefined) streams?.watched(this.#call, createRequest, denial);

@@ -31,6 +31,8 @@ export interface ResponseSink {
   readonly readsEvents?: boolean;
   readonly restriction?: Restriction | undefined;
   readonly pace?: HistoryPace | undefined;
+  /** Called when a compaction has cancelled a watcher. */
+  readonly onCompacted?: () => void;
 }
 
 export type Output = SpoolableMessage | FramedResponses;

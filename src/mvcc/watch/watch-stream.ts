@@ -30,6 +30,9 @@ const INVALID_WATCH_ID: WatchId = -1n;
 /** The watch ID with which a create request asks the server to assign one (etcd's AutoWatchID). */
 const AUTO_WATCH_ID: WatchId = 0n;
 
+/** Watchers that a compaction has cancelled, and that keep their IDs while the stream creates others. */
+export const COMPACTED_WATCHERS_MAX = 10_000;
+
 const CancelReason = {
   compacted: 'etcdserver: mvcc: required revision has been compacted',
   duplicateId: 'mvcc: duplicate watch ID provided on the WatchStream',
@@ -63,6 +66,8 @@ export class WatchStream implements StreamPort {
   readonly #history: () => History;
   readonly #onClose: (stream: WatchStream) => void;
   readonly #watchers = new Map<WatchId, Watcher>();
+  /** Those of them in state `compacted`, oldest first. */
+  readonly #compacted = new Set<WatchId>();
   #isFull = false;
   /** The revision at the last {@link hold}, until its release. A held stream is full. */
   #heldAt: Revision | undefined = undefined;
@@ -121,6 +126,11 @@ export class WatchStream implements StreamPort {
 
   get size(): number {
     return this.#watchers.size;
+  }
+
+  /** Without the watchers that a compaction has cancelled, which a client need not cancel itself. */
+  get activeSize(): number {
+    return this.#watchers.size - this.#compacted.size;
   }
 
   /** Watchers that hold an ID, including those cancelled by compaction. */
@@ -252,6 +262,7 @@ export class WatchStream implements StreamPort {
     this.#isClosed = true;
     for (const watcher of this.#watchers.values()) this.#groups.retire(watcher, 'closed');
     this.#watchers.clear();
+    this.#compacted.clear();
     this.#backlog.close();
     this.#onClose(this);
   }
@@ -275,6 +286,8 @@ export class WatchStream implements StreamPort {
 
   deliverCompacted(watcher: Watcher, compactRevision: Revision): void {
     assert(!this.#isFull, 'watch stream: a cancellation must not be sent to a full sink');
+    this.#compacted.add(watcher.id);
+    this.#sink.onCompacted?.();
     const canceled = { watchId: watcher.id, canceled: true, compactRevision };
     this.#send(this.#encoder.control(0, canceled));
   }
@@ -300,6 +313,10 @@ export class WatchStream implements StreamPort {
   }
 
   #add(id: WatchId, options: WatcherOptions): void {
+    for (const oldest of this.#compacted) {
+      if (this.#compacted.size <= COMPACTED_WATCHERS_MAX) break;
+      this.#remove(oldest);
+    }
     const watcher = new Watcher(id, options, this, this.#firstNeeded(options));
     watcher.createdAt = this.#groups.revision;
     watcher.resumeRevision = options.startRevision || this.#groups.revision;
@@ -333,11 +350,14 @@ export class WatchStream implements StreamPort {
   }
 
   #cancel(watchId: WatchId, cancelReason = ''): void {
+    if (this.#remove(watchId)) this.#sendControl({ watchId, canceled: true, cancelReason });
+  }
+
+  #remove(watchId: WatchId): boolean {
     const watcher = this.#watchers.get(watchId);
-    if (watcher === undefined) return;
-    this.#groups.retire(watcher, 'closed');
-    this.#watchers.delete(watchId);
-    this.#sendControl({ watchId, canceled: true, cancelReason });
+    if (watcher !== undefined) this.#groups.retire(watcher, 'closed');
+    this.#compacted.delete(watchId);
+    return this.#watchers.delete(watchId);
   }
 
   /** Sends one progress response for the whole stream, but only if every watcher is up to date. */

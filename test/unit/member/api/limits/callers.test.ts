@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { lengthOf } from '../../../../../src/base/chunks.ts';
+import { COMPACTED_WATCHERS_MAX } from '../../../../../src/mvcc/watch/watch-stream.ts';
 import {
+  CompactionRequest,
   Event,
   KeyValue,
   LeaseGrantRequest,
@@ -145,6 +147,25 @@ describe('limits on what a caller holds', () => {
     assert.deepEqual(usedOf(sim.limits), { 'max-watchers': 2 });
     first.call.cancel();
     assert.deepEqual([usedOf(sim.limits), rejections(sim.limits)], [{ 'max-watchers': 0 }, [1]]);
+  });
+
+  it('a watcher that a compaction has cancelled makes room, and a stream keeps a bounded number of them', async () => {
+    const sim = await withHistory(`max-watchers: ${COMPACTED_WATCHERS_MAX + 1}`);
+    sim.unary('/etcdserverpb.KV/Compact', CompactionRequest, { revision: 50, physical: false });
+    await sim.pass(1000);
+    const old = Array.from({ length: COMPACTED_WATCHERS_MAX + 1 }, () => ALL);
+    const { send, responses } = watching(sim, ...old);
+    await sim.pass(1000);
+    assert.deepEqual(usedOf(sim.limits), { 'max-watchers': 0 });
+    send(createRequest({ key: 'k' }));
+    for (const watchId of [0n, 1n]) send(WatchRequest.create({ cancelRequest: { watchId } }));
+    await sim.pass(1000);
+    sim.checkInvariants();
+    const last = responses().slice(2 * old.length);
+    assert.deepEqual(
+      [last.map(({ watchId, canceled }) => `${watchId} ${canceled}`), usedOf(sim.limits)],
+      [[`${old.length} false`, '1 true'], { 'max-watchers': 1 }],
+    );
   });
 
   it('max-leases counts grants in flight; a revocation, an expiry and a failed grant make room', async () => {
