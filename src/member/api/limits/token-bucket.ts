@@ -10,6 +10,8 @@ const BURST_MS = 1000;
 const RESERVED_MS = BURST_MS / 2;
 /** It still gets this much in each `BURST_MS` while requests use up the whole rate. */
 const GUARANTEED_MS = BURST_MS / 4;
+/** Its last piece may take this much of the reserve. */
+const OVERDRAFT_MS = RESERVED_MS / 2;
 /** The reported rate is the average over this time. */
 const WINDOW_MS = 10_000;
 
@@ -21,6 +23,8 @@ export class TokenBucket {
   #paidMs = -Infinity;
   #guaranteedSinceMs = -Infinity;
   #guaranteed = 0;
+  /** Nothing is spare before this time, after one piece of work has needed more than there was. */
+  #spareFromMs = -Infinity;
   /** The number of the current window, and the tokens spent in it and in the previous one. */
   #window = 0;
   #spent = 0;
@@ -45,6 +49,7 @@ export class TokenBucket {
 
   /** The tokens that work which can wait may take now, with {@link spendSpare}. */
   spare(nowMs: number): number {
+    if (nowMs < this.#spareFromMs) return 0;
     if (nowMs >= this.#guaranteedSinceMs + BURST_MS && this.waitMs(nowMs) < BURST_MS) {
       this.#guaranteedSinceMs = nowMs;
       this.#guaranteed = (GUARANTEED_MS * this.perSecond) / 1000;
@@ -53,9 +58,14 @@ export class TokenBucket {
     return Math.max(0, this.#guaranteed, (freeMs * this.perSecond) / 1000);
   }
 
+  /** What exceeds the overdraft delays only further such work: as a debt, it would reject requests. */
   spendSpare(nowMs: number, tokens: number): void {
-    this.#guaranteed -= tokens;
-    this.spend(nowMs, tokens);
+    const taken = Math.min(tokens, this.spare(nowMs) + (OVERDRAFT_MS * this.perSecond) / 1000);
+    this.#guaranteed -= taken;
+    this.spend(nowMs, taken);
+    this.#spent += tokens - taken;
+    if (taken < tokens)
+      this.#spareFromMs = Math.max(this.#spareFromMs, nowMs) + (1000 * tokens) / this.perSecond;
   }
 
   /** The tokens spent per second, lately. */

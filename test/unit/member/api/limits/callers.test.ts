@@ -60,6 +60,18 @@ describe('limits on history', () => {
     assert.deepEqual([revisions(), rejections(sim.limits)], [upTo(last), [0]]);
   });
 
+  it('events of more than a second of the rate -> they arrive at that rate, and no request is rejected', async () => {
+    const sim = await withHistory('bytes-per-second: 800');
+    const { revisions } = watching(sim, ALL);
+    const startMs = sim.scheduler.monotonicMs();
+    while (revisions().length < 10) {
+      await written(sim, '/c', '');
+      await sim.pass(200);
+    }
+    const seconds = (sim.scheduler.monotonicMs() - startMs) / 1000;
+    assert.ok(seconds > 11 && seconds < 15, `${seconds}`);
+  });
+
   it('new streams and watchers share the rate', async () => {
     const sim = await withHistory('bytes-per-second: 10kB');
     let bytes = 0;
