@@ -73,7 +73,7 @@ interface PeerState {
 const SILENT: PeerState = { standing: 'copy' };
 
 /**
- * Every member of `peers` that responds scans all its keys; the others count for neither side.
+ * Every member of `peers` that responds hashes all its keys; the others count for neither side.
  * Resolves to undefined if the local hash cannot be computed now, as when a compaction overtakes it.
  */
 export async function compareHashes(

@@ -32,7 +32,7 @@ export interface HashRound {
 }
 
 /**
- * Expensive: this member and every peer that responds scan all their keys. Resolves to undefined if
+ * Expensive: this member scans all its keys, and so may every peer. Resolves to undefined if
  * the local hash cannot be computed now, for example because a compaction has overtaken the
  * revision.
  */
