@@ -31,6 +31,7 @@ const OFFENDER_PROGRAM = fileURLToPath(new URL('../fairness/offender.js', import
 const CLIENTS_PER_TEAM = 5;
 const QUIET_PAUSE_MS = 20;
 const TURN_MS = 4000;
+const BURST_MS = 2000;
 const VALUE = new Uint8Array(256);
 /** Small, so that the offender can fill it within the run. */
 const BACKEND_QUOTA = `--quota-backend-bytes=${128 * 2 ** 20}`;
@@ -110,6 +111,8 @@ async function measure({ endpoints, members }: LiveCluster, offence: Offence, ro
       },
     );
     await once(offender.stdout, 'data');
+    // Each new process begins with a burst, which the first turn alone measures.
+    if (round > 0) await pause(BURST_MS);
     await turn(round === 0 ? onset : beside);
     offender.kill();
     await pause(1000);
