@@ -1,7 +1,7 @@
 /**
  * `npm run bench -- fairness`: three teams share three members. Measures the calls of two quiet teams,
  * alone and while the third misbehaves, in alternating turns. Each offence gets new clusters. Its first
- * turn is reported apart: it has the offender's bursts, and the members compile the code that it needs.
+ * turn is reported apart: the members then compile the code that the offence needs.
  */
 
 import { spawn } from 'node:child_process';
@@ -53,7 +53,14 @@ const OPTIONS = {
   servers: { type: 'string', default: 'etcd,etcd-ts' },
   offences: { type: 'string', default: Object.keys(OFFENCES).join() },
   rounds: { type: 'string', default: '2' },
+  'skip-bursts': { type: 'boolean', default: false },
 } as const;
+
+interface Method {
+  readonly rounds: number;
+  /** Each turn starts the offender again. With this, only the first turn has the burst that follows. */
+  readonly skipsBursts: boolean;
+}
 
 interface Calls {
   readonly delaysMs: number[];
@@ -88,7 +95,8 @@ async function onboard(root: Session): Promise<void> {
   await root.call(auth.AuthEnable, {});
 }
 
-async function measure({ endpoints, members }: LiveCluster, offence: Offence, rounds: number) {
+async function measure({ endpoints, members }: LiveCluster, offence: Offence, method: Method) {
+  const { rounds, skipsBursts } = method;
   const clients = QUIET_TEAMS.flatMap((team) =>
     Array.from({ length: CLIENTS_PER_TEAM }, () => clientOf(endpoints, team)),
   );
@@ -111,8 +119,7 @@ async function measure({ endpoints, members }: LiveCluster, offence: Offence, ro
       },
     );
     await once(offender.stdout, 'data');
-    // Each new process begins with a burst, which the first turn alone measures.
-    if (round > 0) await pause(BURST_MS);
+    if (round > 0 && skipsBursts) await pause(BURST_MS);
     await turn(round === 0 ? onset : beside);
     offender.kill();
     await pause(1000);
@@ -131,13 +138,13 @@ async function measure({ endpoints, members }: LiveCluster, offence: Offence, ro
   };
 }
 
-async function measureServer(server: string, limitsFile: string, offence: Offence, rounds: number) {
+async function measureServer(server: string, limitsFile: string, offence: Offence, method: Method) {
   const flags = [BACKEND_QUOTA, ...(server === 'etcd' ? [] : [`--limits-file=${limitsFile}`])];
   const cluster = await launchCluster(server, { members: 3, flags });
   const [before, root] = [clientOf(cluster.endpoints, 'root'), clientOf(cluster.endpoints, 'root')];
   try {
     await onboard(before);
-    const figures = await measure(cluster, offence, rounds);
+    const figures = await measure(cluster, offence, method);
     const { alarms } = await root.call(MaintenanceService.methods.Alarm, {});
     return { offence, server, ...figures, alarms: alarms.length };
   } finally {
@@ -149,7 +156,7 @@ async function measureServer(server: string, limitsFile: string, offence: Offenc
 export async function run(args: readonly string[]): Promise<void> {
   const values = parseSuiteOptions(args, OPTIONS);
   const offences = chosen(values.offences, Object.keys(OFFENCES) as Offence[]);
-  const rounds = positive(values.rounds);
+  const method = { rounds: positive(values.rounds), skipsBursts: values['skip-bursts'] };
   const folder = temporaryFolder();
   const file = `${folder}/limits.yml`;
   writeFileSync(file, JSON.stringify({ limits: LIMITS }));
@@ -157,7 +164,7 @@ export async function run(args: readonly string[]): Promise<void> {
   try {
     for (const offence of offences)
       for (const server of values.servers.split(','))
-        rows.push(await measureServer(server, file, offence, rounds));
+        rows.push(await measureServer(server, file, offence, method));
   } finally {
     console.table(rows);
     rmSync(folder, { recursive: true });
