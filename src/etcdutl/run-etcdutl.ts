@@ -1,7 +1,7 @@
 /** The `etcdutl-ts` program: finds the subcommand, runs it, and returns the exit code. */
 import { CodedError } from '../base/coded-error.ts';
 import { isBug } from '../base/error-text.ts';
-import { CommandError, ExitCode } from '../cli/cobra/flag.ts';
+import { CommandError, type CommandFlag, ExitCode } from '../cli/cobra/flag.ts';
 import { type ParsedFlags, parseFlags } from '../cli/cobra/flag-values.ts';
 import { helpFlag, usageOf } from '../cli/cobra/usage.ts';
 import type { CommandHost, Ending } from '../cli/command-host.ts';
@@ -41,7 +41,9 @@ export async function runEtcdutl(
   const usage = usageOf({ path, globalFlags: GLOBAL_FLAGS });
   let flags: ParsedFlags;
   try {
-    flags = parseFlags(found.words, [...GLOBAL_FLAGS, ...command.flags, helpFlag(command)]);
+    const known = [...GLOBAL_FLAGS, ...command.flags, helpFlag(command)];
+    const { words } = found;
+    flags = parseFlags(command.takesMemberFlags ? othersAsArguments(words, known) : words, known);
     if (command.run === undefined || flags.values.isSet('help')) {
       host.print(usage);
       return SUCCESS;
@@ -52,6 +54,23 @@ export async function runEtcdutl(
     return { code: command.failureCode ?? code };
   }
   return run(host, { command, flags, ports });
+}
+
+/** Moves all words but the flags in `known` and their values to the end, after `--`. */
+function othersAsArguments(words: readonly string[], known: readonly CommandFlag[]): string[] {
+  const [own, others]: [string[], string[]] = [[], []];
+  for (let at = 0; at < words.length; at++) {
+    const word = words[at] ?? '';
+    const [given] = word.split('=');
+    const flag = known.find(
+      ({ name, shorthand = `-${name}` }) => given === `--${name}` || given === `-${shorthand}`,
+    );
+    (flag === undefined ? others : own).push(word);
+    if (flag === undefined || flag.type === 'bool' || given !== word) continue;
+    if (++at === words.length) return own;
+    own.push(words[at] ?? '');
+  }
+  return [...own, '--', ...others];
 }
 
 function describe(host: Pick<CommandHost, 'print' | 'printError'>, topic: readonly string[]): void {

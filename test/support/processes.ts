@@ -244,11 +244,14 @@ export class MemberProcess {
     });
   }
 
+  get settings(): string[] {
+    return this.#line.slice(this.#line.findIndex((word) => word.startsWith('--name=')));
+  }
+
   /** What `etcd-ts dry-run` prints with this member's flags, and `flags`. */
   async dryRun(...flags: string[]): Promise<string> {
     const [command, ...script] = ownCommand('etcd-ts');
-    const own = this.#line.slice(this.#line.findIndex((word) => word.startsWith('--name=')));
-    return (await run(command, [...script, 'dry-run', ...own, ...flags])).stdout;
+    return (await run(command, [...script, 'dry-run', ...this.settings, ...flags])).stdout;
   }
 
   async untilServing(timeoutMs = SERVING_MS_MAX): Promise<void> {

@@ -6,9 +6,11 @@ import { startRefused } from '../../member/cluster/server-error.ts';
 import { checkIgnoredPassword } from '../../member/config/ignored/protections.ts';
 import type { BootstrapPlan } from '../../member/data-dir/bootstrap.ts';
 import type { StorageIdentity } from '../../member/data-dir/open-storage.ts';
+import { checkNotRebuilding } from '../../member/data-dir/unfinished-directory.ts';
 import { FirstStart } from '../../member/first-start/first-start.ts';
 import { RaftSenders } from '../../member/first-start/raft-senders.ts';
 import { DataVolumes } from '../../server/platform/files/data-volumes.ts';
+import { NodeFileSystem } from '../../server/platform/files/node-file-system.ts';
 import { realClock } from '../../server/platform/real-ports.ts';
 import { awaitPeers } from './await-peers.ts';
 import type { Listening } from './listen.ts';
@@ -36,6 +38,7 @@ export interface PlanOptions {
 export async function plan(listening: Listening, options: PlanOptions): Promise<Planned> {
   const { config } = listening;
   checkSidecar(config);
+  checkNotRebuilding(config.dataDir, new NodeFileSystem());
   const isEmpty =
     !existsSync(resolve(config.dataDir, 'member')) && !new DataVolumes(config).hasWal();
   if (isEmpty) checkIgnoredPassword(config.ignored, false);

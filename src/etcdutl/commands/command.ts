@@ -23,6 +23,8 @@ export interface Command extends CommandOutline {
    * or any other CodedError, whose text is printed. May resolve to an exit code.
    */
   readonly run?: ((call: CommandCall) => Promise<void>) | ((call: CommandCall) => Promise<number>);
+  /** Whether flags that it does not declare are a member's settings, and become its arguments. */
+  readonly takesMemberFlags?: true;
   /** The exit code of every failure, for a command that gives 1 another meaning. */
   readonly failureCode?: number;
   /** Whether it prints while it changes data, and so continues if nobody reads its output. */

@@ -17,6 +17,7 @@ import { limitsCommand } from './limits.ts';
 import { memberReplaceCommand } from './member-replace.ts';
 import { migrateCommand } from './migrate.ts';
 import { FORMATS } from './printer.ts';
+import { rebuildCommand } from './rebuild.ts';
 import { restoreCommand } from './restore.ts';
 import { snapshotRestoreCommand } from './snapshot-restore.ts';
 import { snapshotSaveCommand } from './snapshot-save.ts';
@@ -97,6 +98,7 @@ export const ROOT: Command = {
     limitsCommand,
     member,
     migrateCommand,
+    rebuildCommand,
     restoreCommand,
     snapshot,
     undoCommand,

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { resolve } from 'node:path';
 import { utf8Bytes } from '../../base/utf8.ts';
-import { CommandError, ExitCode } from '../../cli/cobra/flag.ts';
+import { CommandError, type CommandFlag, ExitCode } from '../../cli/cobra/flag.ts';
 import { shellQuote } from '../../cli/shell-quote.ts';
 import { parseIdentities } from '../../features/backup/encryption.ts';
 import { loadCatalog } from '../../features/backup/manifest.ts';
@@ -31,6 +31,31 @@ import { restoreKeys, WRITE_BACK_FLAGS } from './restore-keys.ts';
 import { targetOf } from './restore-target.ts';
 import { NEW_MEMBER_FLAGS, restoreOptions } from './snapshot-restore.ts';
 
+/** The flags that choose a point in a backup, and decrypt it. */
+export const POINT_FLAGS: readonly CommandFlag[] = [
+  {
+    name: 'to-revision',
+    type: 'uint',
+    about: 'Revision to restore. Without this or --to-time, the latest is restored',
+  },
+  {
+    name: 'to-time',
+    type: 'string',
+    about:
+      'Point in time to restore: a timestamp such as 2026-03-01T09:30:00Z, or an age such as 15m',
+  },
+  {
+    name: 'series',
+    type: 'string',
+    about: 'Use only the backup series whose names start with this prefix; see --list',
+  },
+  {
+    name: 'age-identity',
+    type: 'strings',
+    about: 'Path to a file of age private keys, to decrypt the backup. May be repeated',
+  },
+];
+
 export const restoreCommand: Command = {
   name: 'restore',
   takes: ' --backup-url {url} {--data-dir {dir} | --prefix {prefix} | --trial | --list} [flags]',
@@ -43,27 +68,7 @@ export const restoreCommand: Command = {
       about: "Location of the backup, as in the members' --backup-url (required)",
       isRequired: true,
     },
-    {
-      name: 'to-revision',
-      type: 'uint',
-      about: 'Revision to restore. Without this or --to-time, the latest is restored',
-    },
-    {
-      name: 'to-time',
-      type: 'string',
-      about:
-        'Point in time to restore: a timestamp such as 2026-03-01T09:30:00Z, or an age such as 15m',
-    },
-    {
-      name: 'series',
-      type: 'string',
-      about: 'Use only the backup series whose names start with this prefix; see --list',
-    },
-    {
-      name: 'age-identity',
-      type: 'strings',
-      about: 'Path to a file of age private keys, to decrypt the backup. May be repeated',
-    },
+    ...POINT_FLAGS,
     {
       name: 'list',
       type: 'bool',
@@ -119,7 +124,7 @@ export const restoreCommand: Command = {
 };
 
 async function run(call: CommandCall): Promise<void> {
-  const { flags, ports, logger, print } = call;
+  const { flags, print } = call;
   const modes = [
     flags.isGiven('data-dir'),
     flags.isGiven('prefix'),
@@ -137,20 +142,39 @@ async function run(call: CommandCall): Promise<void> {
       `${flags.text('data-dir')} already contains a member's data; nothing was restored.\n`,
     );
   }
+  const workDir = resolve(flags.text('work-dir'), `restore-${randomUUID()}.tmp`);
+  const [isUnattended, lists] = [flags.isSet('if-missing'), flags.isSet('list')];
+  const writeState = await prepareDestination(call, workDir);
+  const url = flags.text('backup-url');
+  await withRestoredState(call, { url, workDir, isUnattended, lists }, writeState);
+}
+
+interface BackupRequest {
+  readonly url: string;
+  readonly workDir: string;
+  readonly isUnattended?: boolean;
+  /** Only lists the histories. */
+  readonly lists?: boolean;
+}
+
+/** Restores the point that {@link POINT_FLAGS} choose into `workDir`, for the duration of `writeState`. */
+export async function withRestoredState(
+  call: CommandCall,
+  { url, workDir, isUnattended = false, lists = false }: BackupRequest,
+  writeState: WriteState | undefined,
+): Promise<void> {
+  const { flags, ports, logger, print } = call;
   const nowMs = ports.clock.wallMs();
   const request = { target: targetOf(flags, nowMs), series: flags.text('series'), nowMs };
-  const workDir = resolve(flags.text('work-dir'), `restore-${randomUUID()}.tmp`);
-  const writeState = await prepareDestination(call, workDir);
   const identities = await readIdentities(call);
-  const backup = openStore(backupLocation(flags.text('backup-url')));
+  const backup = openStore(backupLocation(url));
   try {
     const all = await loadCatalog(backup);
     const histories = selectHistories(all, request.series);
-    if (flags.isSet('list') && histories.length > 0)
+    if (lists && histories.length > 0)
       return print(histories.map((history) => `${historyText(history)}\n`).join(''));
     const plan = planRestore(all, request);
     const source = { backup, identities };
-    const isUnattended = flags.isSet('if-missing');
     await checkPlan(plan, { selected: histories, isUnattended }, source);
     warnOfPlan(plan, histories, logger);
     const past = new PointInTimeState(plan, {

@@ -42,6 +42,13 @@ export const NEW_MEMBER_FLAGS: readonly CommandFlag[] = [
   },
 ];
 
+export const SKIP_HASH_CHECK_FLAG: CommandFlag = {
+  name: 'skip-hash-check',
+  type: 'bool',
+  about:
+    "Do not verify the snapshot's SHA-256 checksum. Needed for a copy of member/snap/db, which has none",
+};
+
 export const snapshotRestoreCommand: Command = {
   name: 'restore',
   takes: ' <filename> --data-dir {output dir} [options] [flags]',
@@ -60,12 +67,7 @@ export const snapshotRestoreCommand: Command = {
       about:
         'Mark all revisions before the bumped one as compacted, so that watchers must resync. Requires --bump-revision',
     },
-    {
-      name: 'skip-hash-check',
-      type: 'bool',
-      about:
-        "Do not verify the snapshot's SHA-256 checksum. Needed for a copy of member/snap/db, which has none",
-    },
+    SKIP_HASH_CHECK_FLAG,
     {
       name: 'initial-memory-map-size',
       type: 'uint',

@@ -3,6 +3,7 @@
  * a snapshot file and passing that to the code of `snapshot restore`.
  */
 
+import type { ClusterId, Revision } from '../../base/ids.ts';
 import { endOf, type RestorePoint } from '../../features/backup/catalog.ts';
 import { descendantOf } from '../../features/backup/choose-series.ts';
 import { encodeManifest, RESTORED_FROM } from '../../features/backup/manifest.ts';
@@ -68,4 +69,12 @@ export async function writeRestoredMember(
         `stop the old cluster, and give --to-revision ${revision} or one absolute --to-time for all`,
     );
   }
+}
+
+/** Names the old cluster in place of a series, so that a rebuild needs no access to the backup. */
+export function lineageFiles(cluster: ClusterId, revision: Revision): Map<string, Uint8Array> {
+  const origin = hexId(cluster);
+  const end = { endIndex: 0, endUptimeMs: 0 };
+  const ancestor = { series: origin, relation: 'restore', revision, ...end } as const;
+  return new Map([[RESTORED_FROM, encodeManifest({ origin, ancestor })]]);
 }

@@ -66,7 +66,7 @@ export async function chooseBump(
 }
 
 /** Exceeds `distance` by more than half a step, which covers writes that were not backed up. */
-function multipleAbove(distance: number, step: number): number {
+export function multipleAbove(distance: number, step: number): number {
   return step * (1 + Math.round(Math.max(distance, 0) / step));
 }
 

@@ -207,6 +207,10 @@ function withPresentEnd(
   manifest: Manifest | undefined,
   all: readonly Series[],
 ): Manifest | undefined {
-  const parent = all.find(({ name }) => name === manifest?.ancestor?.series);
+  const source = manifest?.ancestor?.series;
+  // A rebuild names the old cluster, not a series.
+  const parent =
+    all.find(({ name }) => name === source) ??
+    all.findLast((one) => one.cluster === source && endOf(one) !== undefined);
   return parent ? descendantOf(parent, 'restore', manifest?.ancestor?.revision) : manifest;
 }

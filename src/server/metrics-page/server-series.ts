@@ -158,6 +158,15 @@ function conditionSeries(facts: ServerFacts): NumberSeries[] {
     ),
     {
       type: 'gauge',
+      name: 'etcd_ts_learner_lag_seconds',
+      help: 'On a learner, the time since it was last known to have all committed writes on its disk.',
+      read: () =>
+        health.learnerLagMs === undefined
+          ? []
+          : [{ labels: {}, value: health.learnerLagMs / 1000 }],
+    },
+    {
+      type: 'gauge',
       name: 'etcd_ts_health_condition',
       help: '1 while this member has the named problem, otherwise 0.',
       read: () =>

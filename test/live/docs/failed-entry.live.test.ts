@@ -41,9 +41,15 @@ start() {
   local name host=0
   for name in a b c; do
     local at=http://10.0.0.$((++host))
-    etcd-ts --name $name --initial-cluster a=http://10.0.0.1:2380,b=http://10.0.0.2:2380,c=http://10.0.0.3:2380 \\
-      --listen-peer-urls $at:2380 --initial-advertise-peer-urls $at:2380 \\
-      --listen-client-urls $at:2379 --advertise-client-urls $at:2379 2>$name.log &
+    cat >$name.yaml <<END
+name: $name
+initial-cluster: a=http://10.0.0.1:2380,b=http://10.0.0.2:2380,c=http://10.0.0.3:2380
+listen-peer-urls: $at:2380
+initial-advertise-peer-urls: $at:2380
+listen-client-urls: $at:2379
+advertise-client-urls: $at:2379
+END
+    etcd-ts --config-file $name.yaml 2>$name.log &
   done
 }
 healthy() { until etcdctl endpoint health --endpoints 10.0.0.1:2379,10.0.0.2:2379,10.0.0.3:2379; do sleep 0.2; done; }

@@ -113,6 +113,14 @@ groups:
         annotations:
           summary: The cluster cannot lose another voter.
           description: According to {{ $labels.instance }}, too many voters are down or not synced. Stop no healthy member.
+      - alert: EtcdTsLearnerLagging
+        expr: etcd_ts_learner_lag_seconds > 30
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: A learner lags behind its cluster.
+          description: A failover to {{ $labels.instance }} could lose the writes of the last {{ $value | humanizeDuration }}.
       - alert: EtcdTsMemberStalled
         expr: etcd_ts_health_condition{condition="stall"} == 1
         for: 1m

@@ -10,6 +10,7 @@ import type { Cluster } from '../../cluster/cluster.ts';
 import type { PeerActivity } from '../../cluster/peer-activity.ts';
 import { electionTimeoutMs } from '../../config/config.ts';
 import { DiskHealth, type DiskHealthPorts } from './disk-health.ts';
+import { type LeaderSample, LearnerLag } from './learner-lag.ts';
 import { PeerHealth, type PeerHealthPorts } from './peer-health.ts';
 import type { PeerReport } from './peer-report.ts';
 import { SelfCheck, type SelfCheckPorts } from './self-check.ts';
@@ -51,6 +52,7 @@ export class Health {
   readonly #options: HealthOptions;
   readonly #ports: HealthPorts;
   readonly #ticks: TickClock;
+  #lag: LearnerLag | undefined;
   /** The commit index at each tick of the last election timeout. */
   readonly #commits: LogIndex[] = [];
   readonly #waiting = new Set<{
@@ -90,6 +92,11 @@ export class Health {
   get spareVoters(): number {
     const voters = this.#ports.state().cluster.members.filter(({ isLearner }) => !isLearner);
     return voters.filter(({ id }) => this.isSynced(id)).length - (voters.length >> 1) - 1;
+  }
+
+  /** The age of the newest state that this learner is known to have on disk. Undefined on a voter. */
+  get learnerLagMs(): number | undefined {
+    return this.#lag && this.#ports.clock.monotonicMs() - this.#lag.currentAtMs;
   }
 
   /** The response to the peer request `health`. */
@@ -165,6 +172,23 @@ export class Health {
     }
   }
 
+  #measureLag(): void {
+    const { leader, commitIndex, persistedIndex } = this.#ports.raft;
+    this.#lag ??= new LearnerLag(this.#ticks.now.ms);
+    this.#lag.tick(leader, this.#leaderSample(), Math.min(commitIndex, persistedIndex));
+  }
+
+  /** What the leader has reported since the previous tick. etcd reports no index, so its commit index must do. */
+  #leaderSample(): LeaderSample | undefined {
+    const { raft } = this.#ports;
+    const leader = this.peers.get(raft.leader);
+    if (leader?.reportTicks !== 0) return undefined;
+    const isInContact = raft.ticksSinceContact < this.#options.electionTicks;
+    const index = leader.runsEtcd && isInContact ? raft.commitIndex : leader.report.syncedIndex;
+    const atMs = this.#ticks.now.ms - (leader.ticks + 1) * this.#options.heartbeatIntervalMs;
+    return index === undefined || index === 0 ? undefined : { index, atMs };
+  }
+
   /** To be called before each tick of raft. */
   tick(): void {
     const { raft, state, activeSince } = this.#ports;
@@ -176,6 +200,8 @@ export class Health {
     this.releaseWaiting();
     this.#commits.push(raft.commitIndex);
     if (this.#commits.length > electionTicks + 1) this.#commits.shift();
+    if (cluster.isLearner) this.#measureLag();
+    else this.#lag = undefined;
     const mayRedirect = redirectClients && this.self.trouble !== undefined && !cluster.isLearner;
     for (const id of this.peers.keys()) if (cluster.member(id) === undefined) this.peers.delete(id);
     for (const member of cluster.members) {
