@@ -47,12 +47,10 @@ function within(
 describe('resource budgets of the console', () => {
   it('the gzipped assets stay within their size budgets', (t) => {
     const page = readFileSync(join(FOLDER, 'index.html'), 'utf8');
-    within(
-      t,
-      'kB of the first load, in Chinese',
-      gzipKb((name) => page.includes(name) || name.startsWith('zh-')),
-      90,
-    );
+    for (const language of ['en', 'zh']) {
+      const kb = gzipKb((name) => page.includes(name) || name.startsWith(`${language}-`));
+      within(t, `kB of the first load, in ${language}`, kb, 90);
+    }
     for (const [start, budget] of Object.entries({
       '': 280,
       'code-mirror': 130,

@@ -5,7 +5,6 @@ import { fill } from '../../tools/console/demo-data.ts';
 import { ConsoleMember } from '../support/console/console-member.ts';
 import { Visitor } from '../support/console/visitor.ts';
 import { temporaryFolder } from '../support/processes.ts';
-import { until } from '../support/until.ts';
 
 const rules = (keys: number): string => `limits:
   - { name: settings, prefix: /config/, max-keys: ${keys} }
@@ -21,18 +20,7 @@ it('the rows follow writes, rejections and a new file, and a user sees only its 
   const member = await ConsoleMember.start(t, [`--limits-file=${file}`]);
   await fill(member.api);
   await Visitor.visit(t, member, async (v) => {
-    const rowsAre = async (...expected: string[]): Promise<void> => {
-      let rows = '';
-      await until(
-        () => `the expected rows, not:\n${rows}`,
-        async () => {
-          const texts = await v.page.locator('tbody tr').allInnerTexts();
-          rows = texts.map((text) => text.replaceAll(/\s+/g, ' ').trim()).join('\n');
-          return rows === expected.join('\n');
-        },
-        20_000,
-      );
-    };
+    const rowsAre = (...expected: string[]) => v.seesRows('tbody tr', ...expected);
     await v.open('limits');
     await rowsAre(
       'settings prefix: /config/ max-keys 2 of 3 67% 0 m1',
@@ -52,12 +40,18 @@ it('the rows follow writes, rejections and a new file, and a user sees only its 
 
     writeFileSync(file, rules(30));
     await v.sees('3 of 30');
+    await member.api('kv/deleterange', { key: '/config/third' });
+    writeFileSync(file, rules(30).replace(/.*reports.*\n/, ''));
+    await rowsAre(
+      'settings prefix: /config/ max-keys 2 of 30 7% 1 m1',
+      'each user user: * max-leases 0 of 5 0% 0 m1',
+    );
     await member.enableAuth();
     for (const user of ['monitor', 'checkout', 'checkout'])
       await (await member.apiOf(user))('lease/grant', { TTL: 600 });
     await v.logIn('monitor');
     await rowsAre(
-      'settings prefix: /config/ max-keys 3 of 30 10% 1 m1',
+      'settings prefix: /config/ max-keys 2 of 30 7% 1 m1',
       'each user user: * max-leases 1 of 5 20% hidden m1',
     );
     await v.isAccessible();

@@ -75,7 +75,7 @@ describe('the console during outages', () => {
     });
   });
 
-  it('its member is a learner -> the pages that a learner cannot serve say so', async (t) => {
+  it('its member is a learner -> the pages that a learner cannot serve say so, and it notices a lost quorum', async (t) => {
     const [voterPort, peerPort] = [await freePort(), await freePort()];
     const voter = await ConsoleMember.start(t, [], { peerPort: voterPort });
     const peerUrl = `http://127.0.0.1:${peerPort}`;
@@ -93,6 +93,13 @@ describe('the console during outages', () => {
           .getByText('A learner cannot serve this page')
           .waitFor();
       }
+      await v.open('cluster');
+      await v.role('row', /^m1 Up Leader/).waitFor();
+      await voter.process.kill();
+      await v.sees('No leader: quorum is lost');
+      await v.role('row', /^m1 Unreachable.*Voter/).waitFor();
+      await voter.process.restart();
+      await v.role('row', /^m1 Up Leader/).waitFor();
     });
   });
 

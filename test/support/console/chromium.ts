@@ -14,6 +14,6 @@ export function launchChromium(): Promise<Browser> {
   return chromium.launch({
     executablePath,
     args: ['--no-proxy-server', `--host-resolver-rules=${rules}`],
-    ignoreDefaultArgs: ['--hide-scrollbars'],
+    ignoreDefaultArgs: ['--hide-scrollbars', '--disable-back-forward-cache'],
   });
 }

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { after, type TestContext } from 'node:test';
 import axe from 'axe-core';
 import type { BrowserContextOptions, Locator, Page } from 'playwright-core';
+import { until } from '../until.ts';
 import { launchChromium } from './chromium.ts';
 
 const browser = await launchChromium();
@@ -78,6 +79,32 @@ export class Visitor {
 
   async seesNo(text: string | RegExp): Promise<void> {
     await this.page.getByText(text).first().waitFor({ state: 'detached' });
+  }
+
+  /** Waits until the elements that `selector` finds have these texts, with single spaces. */
+  async seesRows(selector: string, ...expected: (string | RegExp)[]): Promise<void> {
+    let rows: string[] = [];
+    const isExpected = (one: string | RegExp, at: number): boolean =>
+      typeof one === 'string' ? rows[at] === one : one.test(rows[at] ?? '');
+    await until(
+      () => `${expected.join(' | ')}, not: ${rows.join(' | ')}`,
+      async () => {
+        const texts = await this.page.locator(selector).allInnerTexts();
+        rows = texts.map((text) => text.replaceAll(/\s+/g, ' ').trim());
+        return rows.length === expected.length && expected.every(isExpected);
+      },
+      20_000,
+    );
+  }
+
+  /** Another tab of the same profile, with a copy of this tab's session storage. */
+  async duplicate(): Promise<Visitor> {
+    const [page] = await Promise.all([
+      this.page.waitForEvent('popup'),
+      this.page.evaluate('void open(location.href)'),
+    ]);
+    page.setDefaultTimeout(20_000);
+    return new Visitor(page, this.#url, this.#hands);
   }
 
   /** Waits until nothing is loading. */

@@ -7,6 +7,7 @@ import { type ServiceEntry, unary } from '../../../member/api/decoded-request.ts
 import type { PeerActivity } from '../../../member/cluster/peer-activity.ts';
 import type { Config } from '../../../member/config/config.ts';
 import { urlTexts } from '../../../member/config/member-url.ts';
+import { peerReadTimeoutMs } from '../../../member/runtime/health/health.ts';
 import type { MemberView } from '../../../member/runtime/member-view.ts';
 import { ConsoleService, SessionResponse, type Stretch } from '../../../pb/generated/console.ts';
 import { AlarmType } from '../../../pb/index.ts';
@@ -51,16 +52,20 @@ export function sessionMethod(
 }
 
 /** The quorum status. It needs no login, since `/health` and `/metrics` reveal as much. */
-function quorumOf({ member: { raft, cluster }, peers }: SessionPorts): Partial<SessionResponse> {
-  const voters = cluster.members.filter(({ isLearner }) => !isLearner);
+function quorumOf({ config, member, peers }: SessionPorts): Partial<SessionResponse> {
+  const { raft, cluster, health } = member;
+  const voters = cluster.members.filter((one) => !one.isLearner);
   const connected = voters.filter(
     ({ id }) => id === cluster.localId || peers.activeSince(id) !== undefined,
   );
+  const isLearner = cluster.member(cluster.localId)?.isLearner === true;
+  // A learner never campaigns, so raft keeps its last leader for as long as there is no other.
+  const isLeaderSilent = isLearner && health.self.silenceMs >= peerReadTimeoutMs(config);
   return {
-    hasLeader: raft.leader !== NO_MEMBER,
+    hasLeader: raft.leader !== NO_MEMBER && !isLeaderSilent,
     voters: voters.length,
     connectedVoters: connected.length,
-    isLearner: cluster.member(cluster.localId)?.isLearner === true,
+    isLearner,
   };
 }
 

@@ -7,4 +7,4 @@ import { speak } from './texts/texts.ts';
 
 addEventListener('keydown', onShortcut);
 startSessionPolling();
-void speak(settings.value.language).finally(() => render(<App />, document.body));
+void speak(settings.value.language).then(() => render(<App />, document.body));

@@ -26,9 +26,27 @@ export function forgetPassword(): void {
   credentials = undefined;
 }
 
-export function logOut(): void {
+export function forgetLogin(): void {
   forgetPassword();
   storeToken('');
+}
+
+/** Identifies the last logout in any tab. A duplicated tab has its own copy of the token. */
+const LOGOUT = `logout ${location.pathname}`;
+const lastLogout = (): string => localStorage.getItem(LOGOUT) ?? '';
+const logoutAtLoad = lastLogout();
+
+// The tab may have shown another site during the logout.
+if (sessionStorage.getItem(LOGOUT) !== logoutAtLoad) storeToken('');
+sessionStorage.setItem(LOGOUT, logoutAtLoad);
+
+export function announceLogout(): void {
+  localStorage.setItem(LOGOUT, String(Math.random()));
+}
+
+/** Whether any tab has logged out since this page was loaded. */
+export function hasLoggedOut(): boolean {
+  return lastLogout() !== logoutAtLoad;
 }
 
 /** Resolves to false if the user has to log in. Rejects if the cluster could not check the password. */

@@ -10,7 +10,7 @@ import {
   reloads,
   tickMs,
 } from './freshness.ts';
-import { isLoginNeeded, renewToken } from './login.ts';
+import { announceLogout, forgetLogin, hasLoggedOut, isLoginNeeded, renewToken } from './login.ts';
 import { abandonRequests, send, storedToken } from './transport.ts';
 import type { Answered } from './wire.ts';
 
@@ -38,6 +38,18 @@ function discardPage(): void {
   isDiscarded = true;
   lastSession.value = undefined;
   location.reload();
+}
+
+function followLogout(): void {
+  if (!hasLoggedOut()) return;
+  forgetLogin();
+  discardPage();
+}
+
+/** Logs out every tab of this console. */
+export function logOut(): void {
+  announceLogout();
+  followLogout();
 }
 
 /** Whether `next` is another login than `owner`, and may not see everything that `owner` has loaded. */
@@ -95,6 +107,8 @@ export async function pollSession(): Promise<void> {
 }
 
 export function startSessionPolling(): void {
+  // A page in the back/forward cache gets no `storage` event.
+  for (const type of ['storage', 'pageshow']) addEventListener(type, followLogout);
   setInterval(() => isAttended() && void pollSession(), POLL_MS);
   effect(() => {
     if (reloads.value >= 0) void pollSession();

@@ -1,5 +1,5 @@
 /** The dialogs of the header: help, settings and logout. */
-import { logOut } from '../api/login.ts';
+import { logOut } from '../api/session.ts';
 import { Choice, Field } from '../parts/controls.tsx';
 import { ask } from '../parts/dialog.tsx';
 import { t } from '../texts/texts.ts';
@@ -8,11 +8,7 @@ import { choose, settings } from './settings.ts';
 import { PAGE_LETTERS } from './shortcuts.ts';
 
 export function askToLogOut(): void {
-  const run = (): void => {
-    logOut();
-    location.reload();
-  };
-  ask({ title: t.logOut, body: <p>{t.logOutMeans}</p>, action: t.logOut, run });
+  ask({ title: t.logOut, body: <p>{t.logOutMeans}</p>, action: t.logOut, run: logOut });
 }
 
 export function showHelp(): void {

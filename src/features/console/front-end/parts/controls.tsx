@@ -89,7 +89,7 @@ export function Consent({ label, name }: { label: string; name?: string }) {
 interface ChoiceProps {
   label: string;
   name?: string;
-  /** The initial value. */
+  /** The initial value. It is also selected when the user's option is no longer offered. */
   value?: string;
   /** Shown until the user selects an option, which is then required. */
   placeholder?: string;
@@ -99,9 +99,9 @@ interface ChoiceProps {
 
 export function Choice({ label, name, value, placeholder, options, onChoice }: ChoiceProps) {
   const id = useId();
-  const [chosen, setChosen] = useState(
-    value ?? (placeholder === undefined ? Object.keys(options)[0] : ''),
-  );
+  const initial = value ?? (placeholder === undefined ? (Object.keys(options)[0] ?? '') : '');
+  const [chosen, setChosen] = useState(initial);
+  if (chosen !== initial && !Object.hasOwn(options, chosen)) setChosen(initial);
   return (
     <div class="field">
       <label for={id}>{label}</label>

@@ -14,5 +14,6 @@ export function useSearch(prefix: Bytes, text: Bytes, limit: number): Load<Answe
       return call('Search', { prefix, text, limit }, stop);
     },
     [prefix, text],
+    'keys',
   );
 }

@@ -3,7 +3,7 @@ import { Lock, LockOpen, Plus } from 'lucide';
 import { useState } from 'preact/hooks';
 import { call, UserError } from '../../api/calls.ts';
 import { etcdctl } from '../../api/commands.ts';
-import { logIn, logOut } from '../../api/login.ts';
+import { forgetLogin, logIn } from '../../api/login.ts';
 import { mayAdminister, session } from '../../api/session.ts';
 import { storedToken } from '../../api/transport.ts';
 import { useLoad } from '../../api/use-load.ts';
@@ -289,7 +289,7 @@ function askToDisable(): void {
     action: t.authOff,
     isDanger: true,
     command: etcdctl('auth disable'),
-    run: () => call('AuthDisable', {}).then(logOut),
+    run: () => call('AuthDisable', {}).then(forgetLogin),
   });
 }
 

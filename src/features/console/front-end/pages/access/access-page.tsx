@@ -140,6 +140,7 @@ function User({ name, allRoles }: { name: string; allRoles: readonly string[] })
 
 function PermissionCheck({ users }: { users: readonly string[] }) {
   const [asked, setAsked] = useState<{ given: (name: string) => string }>();
+  if (asked !== undefined && !users.includes(asked.given('user'))) setAsked(undefined);
   const load = useLoad(
     async () =>
       asked &&
@@ -156,7 +157,6 @@ function PermissionCheck({ users }: { users: readonly string[] }) {
       <h2>{t.checkPermission}</h2>
       <div class="bar">
         <Choice
-          key={users.length}
           label={t.user}
           name="user"
           options={Object.fromEntries(users.map((user) => [user, visible(user)]))}

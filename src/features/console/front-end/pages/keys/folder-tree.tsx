@@ -35,7 +35,7 @@ function Level({
   const { result, error } = useLoad(
     (stop) => call('Children', { prefix: parent, separator, from }, stop),
     [from],
-    30_000,
+    'keys',
   );
   const [goesOn, setGoesOn] = useState(false);
   const { folders = [], next = '' } = result?.data ?? {};

@@ -1,6 +1,6 @@
 /** A virtualized list of all keys under a folder: only the visible rows are rendered. */
 import { KeyRound, Plus, Timer } from 'lucide';
-import { useLayoutEffect, useReducer, useRef, useState } from 'preact/hooks';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { mayWriteBelow } from '../../api/session.ts';
 import { useLoad } from '../../api/use-load.ts';
 import { type Bytes, shown } from '../../bytes/text.ts';
@@ -12,7 +12,7 @@ import { Empty, Loaded } from '../../parts/states.tsx';
 import { count, size } from '../../texts/numbers.ts';
 import { t } from '../../texts/texts.ts';
 import { editKey } from './edit-dialog.tsx';
-import { ListWindow } from './list-window.ts';
+import { type ListRow, ListWindow } from './list-window.ts';
 
 interface ListProps {
   folder: Bytes;
@@ -22,8 +22,8 @@ interface ListProps {
 
 export function KeyList(props: ListProps) {
   const { folder } = props;
-  const [, draw] = useReducer<number, void>((drawn) => drawn + 1, 0);
-  const [list] = useState(() => new ListWindow(folder, draw));
+  const [list] = useState(() => new ListWindow(folder));
+  list.subscribe();
   const { reload } = useLoad(
     () => (list.page === undefined ? list.open(route.value.item) : list.refresh()),
     [],
@@ -55,6 +55,7 @@ export function KeyList(props: ListProps) {
 }
 
 function Grid({ list, ...props }: ListProps & { list: ListWindow }) {
+  list.subscribe();
   const ref = useRef<HTMLDivElement>(null);
   /** The scroll position as it was last seen or set. */
   const known = useRef(0);
@@ -113,8 +114,9 @@ function Grid({ list, ...props }: ListProps & { list: ListWindow }) {
             <Row
               key={position}
               {...props}
-              list={list}
+              row={list.row(position)}
               position={position}
+              onPointed={() => list.moveCursor(position)}
               hasCursor={position === cursor}
             />
           ))}
@@ -124,15 +126,15 @@ function Grid({ list, ...props }: ListProps & { list: ListWindow }) {
   );
 }
 
-function Row({
-  list,
-  position,
-  hasCursor,
-  folder,
-  chosen,
-  toggle,
-}: ListProps & { list: ListWindow; position: number; hasCursor: boolean }) {
-  const row = list.row(position);
+interface RowProps extends ListProps {
+  /** Undefined while it is loading. */
+  row: ListRow | undefined;
+  position: number;
+  hasCursor: boolean;
+  onPointed: () => void;
+}
+
+function Row({ row, position, hasCursor, onPointed, folder, chosen, toggle }: RowProps) {
   const place = {
     id: `row-${position}`,
     role: 'row',
@@ -147,7 +149,7 @@ function Row({
     );
   const { key } = row;
   const onClick = ({ target }: MouseEvent): void => {
-    list.cursor = position;
+    onPointed();
     if ((target as Element).closest('i') !== null) toggle(key);
     else go('keys', { item: key, folder });
   };

@@ -1,4 +1,5 @@
 /** The state of the virtualized key list: the visible rows, and the loaded page around them. */
+import { signal } from '@preact/signals';
 import { call } from '../../api/calls.ts';
 import type { Answered } from '../../api/wire.ts';
 import type { Bytes } from '../../bytes/text.ts';
@@ -7,6 +8,8 @@ import type { Bytes } from '../../bytes/text.ts';
 const HEIGHT_MAX = 8_000_000;
 /** Rows that are loaded above the first one on the screen. */
 const LEAD = 60;
+
+export type ListRow = Answered<'Page'>['rows'][number];
 
 export class ListWindow {
   page: Answered<'Page'> | undefined;
@@ -19,13 +22,17 @@ export class ListWindow {
   /** Rows that fit on the screen. */
   fit = 30;
   readonly #prefix: Bytes;
-  readonly #draw: () => void;
+  readonly #changes = signal(0);
   #isLoading = false;
   #isStale = false;
 
-  constructor(prefix: Bytes, draw: () => void) {
+  constructor(prefix: Bytes) {
     this.#prefix = prefix;
-    this.#draw = draw;
+  }
+
+  /** Renders the calling component again at every change. Being passed this object does not. Returns their count. */
+  subscribe(): number {
+    return this.#changes.value;
   }
 
   get total(): number {
@@ -51,7 +58,7 @@ export class ListWindow {
     );
   }
 
-  row(position: number): Answered<'Page'>['rows'][number] | undefined {
+  row(position: number): ListRow | undefined {
     return this.page?.rows[position - this.page.position];
   }
 
@@ -79,7 +86,7 @@ export class ListWindow {
 
   #place(top: number): void {
     this.top = Math.max(0, Math.min(top, this.total - this.fit));
-    this.#draw();
+    this.#changes.value++;
   }
 
   async #load(from = ''): Promise<void> {

@@ -1,4 +1,5 @@
 /** Reclaims disk space, and downloads snapshots. */
+import { useEffect } from 'preact/hooks';
 import { call } from '../../api/calls.ts';
 import { session } from '../../api/session.ts';
 import { useLoad } from '../../api/use-load.ts';
@@ -11,7 +12,7 @@ import { t } from '../../texts/texts.ts';
 import { type ClusterFacts, nameOf, type ShownMember } from '../cluster/member-actions.tsx';
 import { NEARLY_FULL } from '../cluster/verdict.tsx';
 import { leaderLast, maintenanceActions, snapshotName } from './maintenance-actions.tsx';
-import { isRunning, progress, runOpenSteps, type Step } from './steps.ts';
+import { forgetResults, isRunning, progress, runOpenSteps, type Step } from './steps.ts';
 
 const STATE_STYLES = { pending: '', working: '', done: 'good', idle: 'warn', failed: 'bad' };
 
@@ -63,9 +64,8 @@ function Tasks({ member, kind }: { member: ShownMember | undefined; kind: string
 }
 
 function Reclaim({ cluster, own }: { cluster: ClusterFacts; own: ShownMember | undefined }) {
-  const { revision, compactRevision } = session();
+  const { revision, compactRevision, hasNospaceAlarm: isFull } = session();
   const actions = maintenanceActions();
-  const isFull = cluster.alarms.some(({ name }) => name === 'NOSPACE');
   return (
     <section class="box">
       <div class="head">
@@ -145,6 +145,7 @@ function Snapshot({ own }: { own: ShownMember | undefined }) {
 
 function Maintenance() {
   const load = useLoad((stop) => call('Members', {}, stop), [], 1000);
+  useEffect(() => forgetResults, []);
   return (
     <Loaded of={load}>
       {(cluster) => {

@@ -1,6 +1,7 @@
 /** Runs maintenance steps in order. They continue while another page of the console is open. */
-import { signal } from '@preact/signals';
+import { computed, signal } from '@preact/signals';
 import { reloads } from '../../api/freshness.ts';
+import { lastSession, loadSession } from '../../api/session.ts';
 
 /**
  * The name is `compact`, `disarm`, or the ID of a member to defragment. `run` resolves to a text if
@@ -19,7 +20,16 @@ export function isRunning(): boolean {
   return [...progress.value.values()].some(({ kind }) => kind === 'working');
 }
 
-addEventListener('beforeunload', (event) => isRunning() && event.preventDefault());
+export function forgetResults(): void {
+  if (!isRunning()) progress.value = new Map();
+}
+
+// The results describe the database as the steps left it.
+computed(() => lastSession.value?.hasNospaceAlarm).subscribe(forgetResults);
+
+addEventListener('beforeunload', (event) => {
+  if (isRunning() && lastSession.peek() !== undefined) event.preventDefault();
+});
 
 async function outcomeOf([, run]: Step): Promise<StepState> {
   try {
@@ -36,6 +46,8 @@ export async function runOpenSteps(): Promise<void> {
     if (kind !== 'pending' && kind !== 'failed') continue;
     progress.value = new Map(progress.value).set(step, { kind: 'working' });
     const outcome = await outcomeOf(step);
+    // If the step has cleared the alarm, that must be known before the step ends. The poll reports a failure.
+    await loadSession().catch(() => undefined);
     progress.value = new Map(progress.value).set(step, outcome);
     reloads.value++;
     if (outcome.kind === 'failed' && typeof step[0] === 'string') return;

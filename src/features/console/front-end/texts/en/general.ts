@@ -52,7 +52,7 @@ export const general = {
   logOut: 'Log out',
   logOutUser: (user: string) => `Log out ${user}`,
   logOutMeans:
-    'This tab discards its token. etcd cannot revoke a token, so it stays valid until it expires. A client certificate stays in the browser.',
+    'All tabs of this console discard their tokens and drafts. etcd cannot revoke a token, so it stays valid until it expires. A client certificate stays in the browser.',
   user: 'User',
   password: 'Password',
   insecure: 'This connection is not encrypted: others on the network can read the password.',

@@ -52,7 +52,7 @@ export const general: typeof english = {
   logOut: '退出登录',
   logOutUser: (user) => `退出 ${user}`,
   logOutMeans:
-    '此标签页将丢弃令牌。etcd 无法吊销令牌，令牌在过期前仍然有效。客户端证书仍保留在浏览器中。',
+    '此控制台的所有标签页都将丢弃令牌和草稿。etcd 无法吊销令牌，令牌在过期前仍然有效。客户端证书仍保留在浏览器中。',
   user: '用户',
   password: '密码',
   insecure: '此连接未加密，网络上的其他人可以看到密码。',
