@@ -5,45 +5,8 @@ import { below } from '../../src/features/console/front-end/bytes/ranges.ts';
 import { putAll } from '../../tools/console/demo-data.ts';
 import { ConsoleMember } from '../support/console/console-member.ts';
 import { type Cases, runCases } from '../support/console/shared-cases.ts';
+import { countOf, deleteFolder, grant, hold, leaseOf, preview } from '../support/console/steps.ts';
 import type { Visitor } from '../support/console/visitor.ts';
-
-const countOf = async (member: ConsoleMember, prefix: string) =>
-  (await member.call('Page', { prefix })).total;
-const leaseOf = async (member: ConsoleMember, key: string) =>
-  (await member.call('Range', { key })).kvs[0]?.lease;
-const grant = async (member: ConsoleMember) => (await member.call('LeaseGrant', { TTL: 900 })).ID;
-
-async function preview(v: Visitor, prefix: string, length: number): Promise<void> {
-  const kvs = Array.from({ length }, (_, at) => ({
-    key: btoa(`${prefix}${100_000 + at}`),
-    value: btoa('a value'),
-  }));
-  const buffer = Buffer.from(JSON.stringify({ header: {}, kvs }));
-  await v.open('keys');
-  await v.menu('All keys', 'Import');
-  await v.page.getByLabel('File').setInputFiles({ name: 'k.json', mimeType: 'text/plain', buffer });
-  await v.press('Preview');
-}
-
-/** Holds back the requests to `path` after the first `passed`. Resolves to a function that releases them. */
-async function hold(v: Visitor, path: RegExp, passed: number) {
-  let release = (): void => undefined;
-  const released = new Promise<void>((resolve) => {
-    release = resolve;
-  });
-  let count = 0;
-  await v.page.route(path, async (route) => {
-    if (count++ >= passed) await released;
-    await route.continue();
-  });
-  return release;
-}
-
-async function deleteFolder(v: Visitor, prefix: string): Promise<void> {
-  await v.open(`keys/?in=${prefix}`);
-  await v.menu(prefix, 'Delete folder');
-  await v.type(/^Type/, prefix);
-}
 
 async function enableAuth(v: Visitor, password: string): Promise<void> {
   await v.open('access');
@@ -84,13 +47,16 @@ const CASES: Cases = {
     await v.sees(`Revision ${revision} is the last that has them`);
     await member.api('kv/put', { key: '/u/leased', value: 'same' });
     await v.press('Undo');
-    await v.role('button', 'Apply 2 changes').waitFor();
+    await v.sees('Another client has changed this key');
+    await v.role('button', 'Apply 1 change').waitFor();
+    await v.press('Select all');
     await member.api('kv/put', { key: '/u/plain', value: 'new', lease: String(other) });
     await v.press('Apply 2 changes');
     await v.sees('in the meantime, to /u/plain.');
     await v.confirm('Cancel');
     await v.press('Undo');
     await v.sees('will be detached from lease');
+    await v.press('Select all');
     await v.confirm('Apply 2 changes');
     await v.sees('Restored /u/leased and 1 other key');
     assert.deepEqual(

@@ -47,6 +47,12 @@ export function isDenial(error: unknown): boolean {
   return error instanceof CallError && error.message.includes('permission denied');
 }
 
+/** Whether a write has failed in such a way that the cluster may still have applied it. */
+export function isInDoubt(error: unknown): boolean {
+  if (!(error instanceof CallError) || !error.isWrite) return false;
+  return error.isUnreachable || /timed out|leader changed|server stopped/.test(error.message);
+}
+
 /** Consoles of several clusters may be served under one origin. */
 const TOKEN = `token ${location.pathname}`;
 

@@ -1,6 +1,6 @@
 /**
- * Three-way merges. A text merge can move an edit to another item that has similar lines, so for
- * JSON and YAML its result must also equal the merge of the parsed values.
+ * Three-way merges. A text merge can move an edit to another item that has similar lines, so its
+ * result must also equal the merge of the parsed values. Only JSON and YAML can be verified that way.
  */
 import { diff3Merge, diffComm } from 'node-diff3';
 import { isScalar, parseAllDocuments, visit } from 'yaml';
@@ -28,7 +28,8 @@ function parsed(text: string): unknown {
     const values = documents.map((document): unknown => document.toJS());
     // This throws for circular aliases, and `toJS` for missing ones.
     JSON.stringify(values);
-    if (!isValid || !values.some((value) => typeof value === 'object')) return undefined;
+    if (!isValid || !values.some((value) => typeof value === 'object' && value !== null))
+      return undefined;
     return values.length === 1 ? values[0] : values;
   } catch {
     return undefined;
@@ -69,18 +70,12 @@ function keepsMeaning(result: string, texts: Three<string>): boolean {
   if (texts.every(isJson) && !isJson(result)) return false;
   const values = texts.map(parsed);
   const [base, mine, theirs] = values;
-  return values.includes(undefined) || isSame(parsed(result), mergedValue([base, mine, theirs]));
+  return !values.includes(undefined) && isSame(parsed(result), mergedValue([base, mine, theirs]));
 }
 
 /** The merge in which `mine` wins every conflict. */
 function resolved([base, mine, theirs]: Three<string[]>): string[] {
   return diff3Merge(mine, base, theirs).flatMap(({ ok, conflict }) => ok ?? conflict.a);
-}
-
-/** Where lines repeat, a diff has several alignments. A merge from the end takes the opposite one. */
-function isAmbiguous([base, mine, theirs]: Three<string[]>): boolean {
-  const backwards = resolved([base.toReversed(), mine.toReversed(), theirs.toReversed()]);
-  return !isSame(resolved([base, mine, theirs]), backwards.reverse());
 }
 
 /** Splits JSON around its brackets and commas, keeping all whitespace. */
@@ -91,9 +86,11 @@ function fieldsOf(json: string): string[] {
 /**
  * Applies both edits to `base`, by line, or by field for JSON on one line. Formatting is preserved.
  * Where the edits touch, both versions appear between conflict markers, `mine` first. If the result
- * is ambiguous, invalid or has another meaning, every difference between the edits is marked instead.
+ * cannot be verified, is invalid or has another meaning, every difference between the edits is marked instead.
  */
 export function merged(base: string, mine: string, theirs: string): string {
+  if (mine === base) return theirs;
+  if (theirs === base) return mine;
   const texts = [base, mine, theirs] as const;
   const isByField = texts.every((text) => isJson(text) && !text.trim().includes('\n'));
   const split = (text: string): string[] => (isByField ? fieldsOf(text) : text.split('\n'));
@@ -101,10 +98,8 @@ export function merged(base: string, mine: string, theirs: string): string {
   const marker = (sign: string): string => (isByField ? `\n${sign.repeat(7)}\n` : sign.repeat(7));
   const marked = (a: string[], b: string[]): string[] =>
     [marker('<'), a, marker('='), b, marker('>')].flat();
-  const isSafe = (a: string, b: string): boolean => {
-    const parts = [split(base), split(a), split(b)] as const;
-    return !isAmbiguous(parts) && keepsMeaning(join(resolved(parts)), [base, a, b]);
-  };
+  const isSafe = (a: string, b: string): boolean =>
+    keepsMeaning(join(resolved([split(base), split(a), split(b)])), [base, a, b]);
   return join(
     isSafe(mine, theirs) && isSafe(theirs, mine)
       ? diff3Merge(split(mine), split(base), split(theirs)).flatMap(

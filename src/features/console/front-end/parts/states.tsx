@@ -4,7 +4,7 @@ import type { ComponentChildren } from 'preact';
 import { UserError } from '../api/calls.ts';
 import { isDisconnected, isStale } from '../api/freshness.ts';
 import { session } from '../api/session.ts';
-import { CallError, isDenial } from '../api/transport.ts';
+import { CallError, isDenial, isInDoubt } from '../api/transport.ts';
 import type { Load } from '../api/use-load.ts';
 import { t } from '../texts/texts.ts';
 import { Icon } from './icon.tsx';
@@ -33,8 +33,7 @@ function explain(error: Error): string {
   const meaning = error.isUnreachable
     ? 'unreachable'
     : (MEANINGS.find(([pattern]) => pattern.test(error.message))?.[1] ?? 'other');
-  const isInDoubt = error.isWrite && (meaning === 'unreachable' || meaning === 'timeout');
-  return isInDoubt ? `${t.errors[meaning]} ${t.outcomeUnknown}` : t.errors[meaning];
+  return isInDoubt(error) ? `${t.errors[meaning]} ${t.outcomeUnknown}` : t.errors[meaning];
 }
 
 export function Failure({

@@ -93,9 +93,29 @@ describe('console: bytes', () => {
         (base, edit) => merged(base, edit, base) === edit && merged(base, base, edit) === edit,
       ),
     );
-    assert.equal(merged('a\nb\nc', 'A\nb\nc', 'a\nb\nC\nd'), 'A\nb\nC\nd');
+    const yaml = (a: number, c: number): string => `a: ${a}\nb: 0\nc: ${c}`;
+    assert.equal(merged(yaml(0, 0), yaml(1, 0), yaml(0, 1)), yaml(1, 1));
     assert.ok(hasConflictMarkers(merged('a\nb', 'A\nb', 'a\nB')));
     assert.equal(merged('a\nb', 'a\nx', 'a\ny'), 'a\n<<<<<<<\nx\n=======\ny\n>>>>>>>');
+  });
+
+  it('text that cannot be parsed is never merged, and the markers hold both versions', () => {
+    const formats = [
+      (name: string, port: number) => `[${name}]\nhost = h\nport = ${port}\ntls = true\n`,
+      (name: string, port: number) => `<s id="${name}">\n<h/>\n<p>${port}</p>\n<t/>\n</s>\n`,
+      (name: string, port: number) => `server ${name} {\n  a;\n  listen ${port};\n  b;\n}\n`,
+      (name: string, port: number) => `# ${name}\n# a\n# ${port}\n# b\n`,
+    ];
+    for (const section of formats) {
+      const base = section('a', 1) + section('b', 1);
+      const [swapped, edited] = [
+        section('b', 1) + section('a', 1),
+        section('a', 2) + section('b', 1),
+      ];
+      const result = merged(base, swapped, edited);
+      assert.equal(result.replace(/<{7}\n|={7}\n.*?>{7}\n/gs, ''), swapped);
+      assert.equal(result.replace(/<{7}\n.*?={7}\n|>{7}\n/gs, ''), edited);
+    }
   });
 
   it('a merge of JSON on one line keeps its formatting', () => {

@@ -1,20 +1,29 @@
 /** Applies key changes, reports how far that got, and offers to undo or continue it. */
 import { type Job, UserError } from '../../api/calls.ts';
 import { change, inTransactions, type KeyChange, readKeys } from '../../api/keys.ts';
-import { CallError } from '../../api/transport.ts';
+import { CallError, isInDoubt } from '../../api/transport.ts';
 import { shown } from '../../bytes/text.ts';
 import { openDialog, untilDialogChanges } from '../../parts/dialog.tsx';
-import { notifyChange } from '../../parts/notice.tsx';
+import { notify, notifyChange } from '../../parts/notice.tsx';
 import { t } from '../../texts/texts.ts';
-import { byKey, changesFor, checkLeases, Plan, type PlannedChange } from './change-plan.tsx';
+import {
+  byKey,
+  changesFor,
+  checkLeases,
+  hasEffect,
+  Plan,
+  type PlannedChange,
+} from './change-plan.tsx';
 
 /** The action that a notice names. Without one, it names what happened to the keys. */
-type Verb = 'imported' | 'restored' | 'reverted';
+type Verb = 'imported' | 'restored' | 'reverted' | 'savedAnyway';
 
 interface Operation {
   readonly verb?: Verb | undefined;
   /** The undo of the part that was applied before the operation stopped. */
   readonly earlier?: readonly KeyChange[];
+  /** The changes that were not ticked in a preview. */
+  readonly leftOut?: readonly KeyChange[];
 }
 
 /** A longer undo shows its progress in a dialog, where it can be stopped. */
@@ -46,7 +55,13 @@ export async function showPlan(
       note={note}
       changes={checked}
       ticksDeletes={isConfirmed}
-      apply={(ticked, job) => applyChanges(ticked, operation, job)}
+      apply={(ticked, job) => {
+        const leftOut = [
+          ...(operation.leftOut ?? []),
+          ...checked.filter((one) => !ticked.has(one)),
+        ];
+        return applyChanges([...ticked], { ...operation, leftOut }, job);
+      }}
     />,
   );
 }
@@ -63,22 +78,39 @@ async function rebased(changes: readonly KeyChange[], job?: Job): Promise<Planne
   return changesFor(wanted, present);
 }
 
-async function resume(changes: readonly KeyChange[], operation: Operation): Promise<void> {
-  const stop = untilDialogChanges();
+/** The undo of those `changes` that turn out to have been applied, although no response said so. */
+async function appliedOf(changes: readonly KeyChange[]): Promise<KeyChange[]> {
+  const present = byKey(await readKeys(changes));
+  return changes
+    .filter((one) => !hasEffect({ ...one, was: present.get(one.key) }))
+    .map(({ key, was }) => ({
+      key,
+      was: present.get(key),
+      value: was?.value,
+      lease: was?.lease ?? 0n,
+    }));
+}
+
+async function resume(
+  changes: readonly KeyChange[],
+  operation: Operation,
+  stop: AbortSignal,
+): Promise<void> {
   const title = operation.verb === 'reverted' ? t.undo : t.continue;
-  await showPlan(
-    await rebased(changes, { stop }),
-    { ...operation, title, isConfirmed: true },
-    stop,
-  );
+  const needed = await rebased(changes, { stop });
+  const { earlier = [] } = operation;
+  if (needed.length === 0 && earlier.length > 0) return reportChanges(earlier, operation);
+  await showPlan(needed, { ...operation, title, isConfirmed: true }, stop);
 }
 
 /** An undo needs a confirmation if a key would lose its lease, or if it may take long. */
-async function undo(reverts: readonly KeyChange[]): Promise<void> {
+async function undo(reverts: readonly KeyChange[], stop: AbortSignal): Promise<void> {
+  if (reverts.length === 0) return notify(t.nothingToUndo);
   const isPlain =
     [...inTransactions(reverts)].length <= QUICK_TRANSACTIONS &&
     (await checkLeases(reverts)).every((one) => one.warning === undefined);
-  await (isPlain ? applyChanges : resume)(reverts, { verb: 'reverted' });
+  const operation = { verb: 'reverted' } as const;
+  await (isPlain ? applyChanges(reverts, operation) : resume(reverts, operation, stop));
 }
 
 function effectOf(reverts: readonly KeyChange[]): 'created' | 'deleted' | 'updated' {
@@ -87,9 +119,34 @@ function effectOf(reverts: readonly KeyChange[]): 'created' | 'deleted' | 'updat
 }
 
 /** `reverts` are the changes that undo what was done. */
-export function reportChanges(reverts: readonly KeyChange[], verb?: Verb): void {
-  notifyChange(t.did[verb ?? effectOf(reverts)](subjectOf(reverts)), {
-    undo: verb === 'reverted' ? undefined : () => undo(reverts),
+export function reportChanges(
+  reverts: readonly KeyChange[],
+  { verb, leftOut = [] }: Operation = {},
+): void {
+  const done = t.did[verb ?? effectOf(reverts)](subjectOf(reverts));
+  notifyChange(leftOut.length === 0 ? done : done + t.leftOut(subjectOf(leftOut)), {
+    undo: verb === 'reverted' ? undefined : () => undo(reverts, untilDialogChanges()),
+  });
+}
+
+interface Stop {
+  /** The changes that are not known to have been applied. They begin with those `inDoubt`. */
+  readonly rest: readonly KeyChange[];
+  readonly inDoubt: readonly KeyChange[];
+  readonly error: unknown;
+}
+
+/** Both of its actions first find out what became of the transaction that is in doubt. */
+function reportStop(operation: Operation, { rest, inDoubt, error }: Stop): void {
+  const { verb, earlier = [] } = operation;
+  const settled = (act: (reverts: KeyChange[], stop: AbortSignal) => Promise<void>) => async () => {
+    const stop = untilDialogChanges();
+    await act([...earlier, ...(await appliedOf(inDoubt))], stop);
+  };
+  notifyChange(t.stoppedAfter(earlier.length, earlier.length + rest.length), {
+    error,
+    undo: verb === 'reverted' ? undefined : settled(undo),
+    resume: settled((reverts, stop) => resume(rest, { ...operation, earlier: reverts }, stop)),
   });
 }
 
@@ -109,30 +166,29 @@ async function applyGroup(group: readonly KeyChange[]): Promise<KeyChange[]> {
 
 /**
  * Runs one guarded transaction after another. `stop` takes effect between them, so that each outcome
- * is known. Rejects only if the first one fails; a later failure is part of the report.
+ * is known. Rejects if the first one is rejected, or a single change fails. Any other failure is part
+ * of the report.
  */
 export async function applyChanges(
   changes: readonly KeyChange[],
-  { verb, earlier = [] }: Operation = {},
+  operation: Operation = {},
   { stop, onProgress }: Job = {},
 ): Promise<void> {
+  const { earlier = [] } = operation;
   const [reverts, total] = [[...earlier], earlier.length + changes.length];
-  let error: unknown;
-  try {
-    for (const group of inTransactions(changes)) {
-      if (group.length < total) onProgress?.(reverts.length, total);
+  let [error, inDoubt]: [unknown, readonly KeyChange[]] = [undefined, []];
+  for (const group of inTransactions(changes)) {
+    if (group.length < total) onProgress?.(reverts.length, total);
+    try {
       reverts.push(...(await applyGroup(group)));
-      if (stop?.aborted === true) break;
+    } catch (failure) {
+      if (total > 1 && isInDoubt(failure)) inDoubt = group;
+      else if (reverts.length === earlier.length) throw failure;
+      error = failure;
     }
-  } catch (failure) {
-    if (reverts.length === earlier.length) throw failure;
-    error = failure;
+    if (error !== undefined || stop?.aborted === true) break;
   }
-  if (reverts.length === total) return reportChanges(reverts, verb);
-  notifyChange(t.stoppedAfter(reverts.length, total), {
-    error,
-    undo: verb === 'reverted' ? undefined : () => undo(reverts),
-    resume: () =>
-      resume(changes.slice(reverts.length - earlier.length), { verb, earlier: reverts }),
-  });
+  if (reverts.length === total) return reportChanges(reverts, operation);
+  const rest = changes.slice(reverts.length - earlier.length);
+  reportStop({ ...operation, earlier: reverts }, { rest, inDoubt, error });
 }

@@ -8,7 +8,7 @@ import { t } from '../../texts/texts.ts';
 import { showPlan } from './apply-changes.tsx';
 import { byKey, changesFor } from './change-plan.tsx';
 
-export async function showAsOf(prefix: Bytes, revision: number, note?: string): Promise<void> {
+async function showAsOf(prefix: Bytes, revision: number, note?: string): Promise<void> {
   const stop = untilDialogChanges();
   const [then, now] = await Promise.all([
     readBelow(prefix, revision, stop),

@@ -15,7 +15,7 @@ export interface PlannedChange extends KeyChange {
   readonly warning?: string | undefined;
 }
 
-const hasEffect = ({ was, value, lease }: KeyChange): boolean =>
+export const hasEffect = ({ was, value, lease }: KeyChange): boolean =>
   value !== was?.value || (was !== undefined && lease !== was.lease);
 
 /** The changes that turn `present` into `wanted`. */
@@ -52,7 +52,8 @@ export async function checkLeases(
     .map((one) => {
       const obstacle = attaches(one) ? unusable.get(one.lease) : undefined;
       if (obstacle === undefined) return one;
-      return { ...one, lease: 0n, warning: t.unusableLease[obstacle](idText(one.lease)) };
+      const warning = `${one.warning ?? ''} ${t.unusableLease[obstacle](idText(one.lease))}`;
+      return { ...one, lease: 0n, warning };
     })
     .filter(hasEffect);
 }
@@ -61,7 +62,13 @@ export async function checkLeases(
 export function LeaseEffect({ was, value, lease }: Omit<KeyChange, 'key'>) {
   const held = was?.lease ?? 0n;
   if (value === undefined || (lease === 0n && held === 0n)) return null;
-  return <p>{lease === 0n ? t.losesLease(idText(held)) : t.restoresLease(idText(lease))}</p>;
+  if (lease === 0n) return <p>{t.losesLease(idText(held))}</p>;
+  return (
+    <p>
+      {t.restoresLease(idText(lease))}{' '}
+      {held !== 0n && held !== lease && t.leavesLease(idText(held))}
+    </p>
+  );
 }
 
 /** Why the server would reject a change. Only a preview: the server enforces both rules. */
@@ -118,7 +125,7 @@ interface PlanProps {
   changes: readonly PlannedChange[];
   /** Whether deletions are ticked at first. */
   ticksDeletes: boolean;
-  apply: (changes: readonly KeyChange[], job: Job) => Promise<void>;
+  apply: (ticked: ReadonlySet<KeyChange>, job: Job) => Promise<void>;
 }
 
 export function Plan({ title, note, changes, ticksDeletes, apply }: PlanProps) {
@@ -147,7 +154,7 @@ export function Plan({ title, note, changes, ticksDeletes, apply }: PlanProps) {
         action={ticked.size === 0 ? undefined : t.changeKeys(ticked.size)}
         isDanger
         word={deletes > 1 ? String(deletes) : undefined}
-        run={(_, job) => apply([...ticked], job)}
+        run={(_, job) => apply(ticked, job)}
       >
         {note !== undefined && <p class="box warn">{note}</p>}
         <div class="head">

@@ -1,4 +1,5 @@
 /** Shown when a save finds that the key exists already, or was changed or deleted since it was opened. */
+import type { Job } from '../../api/calls.ts';
 import type { KeyChange } from '../../api/keys.ts';
 import { nowMs } from '../../api/session.ts';
 import type { Answered } from '../../api/wire.ts';
@@ -9,6 +10,7 @@ import { closeDialog, Dialog, Form } from '../../parts/dialog.tsx';
 import { useUnsaved } from '../../parts/use-unsaved.ts';
 import { Diff } from '../../parts/value-view.tsx';
 import { t } from '../../texts/texts.ts';
+import { LeaseEffect } from './change-plan.tsx';
 
 export interface Draft {
   readonly name: Bytes;
@@ -16,8 +18,8 @@ export interface Draft {
   readonly was: KeyChange['was'];
   readonly value: Bytes;
   readonly lease: bigint;
-  /** The value is the result of a merge, and may contain conflict markers. */
-  readonly isMerged?: boolean;
+  /** After a merge, the value from which both edits started. `value` may then have conflict markers. */
+  readonly mergeBase?: Bytes | undefined;
 }
 
 interface ConflictProps {
@@ -25,7 +27,7 @@ interface ConflictProps {
   theirs: Answered<'History'>['versions'][number] | undefined;
   hasLeaseEnded: boolean;
   edit: (draft: Draft) => void;
-  save: (draft: Draft) => Promise<void>;
+  save: (draft: Draft, job: Job) => Promise<void>;
 }
 
 /** Undefined unless all three values are text. */
@@ -41,7 +43,9 @@ function mergerOf(values: readonly (Bytes | undefined)[]): (() => Promise<Bytes>
 function rebase({ draft, theirs, hasLeaseEnded }: ConflictProps): Draft {
   if (theirs === undefined || theirs.isDelete)
     return { ...draft, was: undefined, lease: hasLeaseEnded ? 0n : draft.lease };
-  return { ...draft, was: { ...theirs, modRevision: theirs.revision }, lease: theirs.lease };
+  // An edit keeps the key's lease, but a new key has none.
+  const lease = draft.was === undefined ? draft.lease : theirs.lease;
+  return { ...draft, was: { ...theirs, modRevision: theirs.revision }, lease };
 }
 
 /** Enter and Escape never lose the draft: the focus starts on the button that returns to it. */
@@ -60,7 +64,10 @@ export function Conflict(props: ConflictProps) {
         {t.keepEditing}
       </Button>
       {merge !== undefined && (
-        <Button isMain act={async () => edit({ ...rebased, value: await merge(), isMerged: true })}>
+        <Button
+          isMain
+          act={async () => edit({ ...rebased, value: await merge(), mergeBase: before })}
+        >
           {t.merge}
         </Button>
       )}
@@ -74,7 +81,7 @@ export function Conflict(props: ConflictProps) {
       <Form
         action={kind === 'deleted' ? t.recreate : t.overwrite}
         isDanger
-        run={() => save(rebased)}
+        run={(_, job) => save(rebased, job)}
         buttons={buttons}
         stays
       >
@@ -100,6 +107,7 @@ export function Conflict(props: ConflictProps) {
             <Diff name={name} before={before} after={now} />
           </div>
         </div>
+        <LeaseEffect {...rebased} />
         {kind === 'deleted' && hasLeaseEnded && (
           <div class="box warn">
             <p>{t.unusableLease.ended(idText(draft.lease))}</p>

@@ -1,7 +1,7 @@
 /** The key editor. A save succeeds only if the key is unchanged since it was opened. */
 import { Braces, Plus } from 'lucide';
 import { useState } from 'preact/hooks';
-import { call, UserError } from '../../api/calls.ts';
+import { call, type Job, UserError } from '../../api/calls.ts';
 import { change, type KeyChange, unusableLeases } from '../../api/keys.ts';
 import { mayWriteBelow, session } from '../../api/session.ts';
 import { useLoad } from '../../api/use-load.ts';
@@ -47,7 +47,8 @@ export function newKeyAction(folder: Bytes): Action | false {
   );
 }
 
-async function save(draft: Draft): Promise<void> {
+/** A write that has been sent cannot be cancelled. After Cancel, only its outcome is reported. */
+async function save(draft: Draft, { stop }: Job): Promise<void> {
   const { name: key, was, value, lease } = draft;
   const reverts = await change([{ key, was, value, lease }]);
   if (reverts === undefined) {
@@ -55,6 +56,7 @@ async function save(draft: Draft): Promise<void> {
       call('History', { key }),
       unusableLeases([lease]),
     ]);
+    if (stop?.aborted === true) throw new UserError(t.changedMeanwhile(shown(key)));
     return openDialog(
       <Conflict
         draft={draft}
@@ -65,6 +67,7 @@ async function save(draft: Draft): Promise<void> {
       />,
     );
   }
+  if (stop?.aborted === true) return reportChanges(reverts, { verb: 'savedAnyway' });
   const { folder } = route.value;
   closeDialog();
   go('keys', { item: key, folder: key.startsWith(folder ?? '') ? folder : undefined });
@@ -88,8 +91,15 @@ function syntaxOf(text: string): ValueKind {
 
 function Hint({ text, draft }: { text: string; draft: Draft }) {
   const syntax = useLoad(() => import('../../bytes/json-syntax.ts'), []).result?.data;
-  if (draft.isMerged === true && hasConflictMarkers(text))
-    return <p class="box warn">{t.conflictMarkers}</p>;
+  if (draft.mergeBase !== undefined && hasConflictMarkers(text))
+    return (
+      <>
+        <p class="box warn">{t.conflictMarkers}</p>
+        <h3>{t.theirs}</h3>
+        <Diff name={draft.name} before={draft.mergeBase} after={draft.was?.value} />
+        <h3>{t.whatSaveChanges}</h3>
+      </>
+    );
   if (isJson(text) || !(isJson(draft.was?.value ?? '') || syntaxOf(text) === 'json')) return null;
   if (syntax === undefined) return null;
   const { line, column } = syntax.syntaxErrorIn(text);
@@ -135,11 +145,11 @@ function Edit({ draft }: { draft: Draft }) {
   const value = isBinary ? fromBase64(text) : bytesOf(text);
   const isChanged = value !== (was?.value ?? '');
   useUnsaved(isChanged);
-  const run = (): Promise<void> => {
+  const run = (_: unknown, job: Job): Promise<void> => {
     if (value === undefined) throw new UserError(t.noBase64);
-    if (draft.isMerged === true && hasConflictMarkers(text))
+    if (draft.mergeBase !== undefined && hasConflictMarkers(text))
       throw new UserError(t.resolveConflicts);
-    return save({ ...draft, name: typed(key), value });
+    return save({ ...draft, name: typed(key), value }, job);
   };
   const format = (): void => {
     setText(indented(text));

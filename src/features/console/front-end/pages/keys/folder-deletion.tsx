@@ -1,14 +1,15 @@
 /** Deletes a folder in one transaction, and promises an undo only if the browser can do it. */
 import { call, UserError } from '../../api/calls.ts';
 import { etcdctl, etcdutl } from '../../api/commands.ts';
-import { BULK, BY_MOD_REVISION, readBelow } from '../../api/keys.ts';
+import { BULK, BY_MOD_REVISION, readBelow, readKeys } from '../../api/keys.ts';
 import { mayReadAllBelow, session } from '../../api/session.ts';
 import { partsOf } from '../../bytes/ranges.ts';
 import { type Bytes, shown } from '../../bytes/text.ts';
 import { ask, untilDialogChanges } from '../../parts/dialog.tsx';
 import { notify, notifyChange } from '../../parts/notice.tsx';
 import { t } from '../../texts/texts.ts';
-import { showAsOf } from './as-of.tsx';
+import { showPlan } from './apply-changes.tsx';
+import { byKey, changesFor } from './change-plan.tsx';
 import { countForbidden, SomeKeys, showKubernetesRefusal, UndoConditions } from './key-actions.tsx';
 
 const LESS = 2;
@@ -31,6 +32,18 @@ async function deleteFolder(prefix: Bytes, revision: number) {
   const deleted = responses.reduce((sum, one) => sum + (one.responseDeleteRange?.deleted ?? 0), 0);
   if (deleted === 0) throw new UserError(t.deletedMeanwhile);
   return { deleted, deletedAt: header?.revision ?? 0 };
+}
+
+/** A key that exists again was written after the deletion, so its value is the newer one. */
+async function showUndo(prefix: Bytes, deletedAt: number): Promise<void> {
+  const stop = untilDialogChanges();
+  const deleted = await readBelow(prefix, deletedAt - 1, stop);
+  const present = byKey(await readKeys(deleted, { stop }));
+  const wanted = deleted.map((row) => ({
+    ...row,
+    warning: present.has(row.key) ? t.changedSince : undefined,
+  }));
+  await showPlan(changesFor(wanted, present), { verb: 'restored', title: t.undo }, stop);
 }
 
 function undoCommand(prefix: Bytes, revision: number): string | undefined {
@@ -79,7 +92,7 @@ export async function askToDeleteFolder(prefix: Bytes): Promise<void> {
     run: async () => {
       const { deleted, deletedAt } = await deleteFolder(prefix, revision);
       const text = t.folderDeleted(deleted, shown(prefix) || t.allKeys, deletedAt - 1);
-      if (canUndo) notifyChange(text, { undo: () => showAsOf(prefix, deletedAt - 1) });
+      if (canUndo) notifyChange(text, { undo: () => showUndo(prefix, deletedAt) });
       else
         notifyChange(`${text} ${hasUndoCommand ? t.undoWith : ''}`, {
           command: undoCommand(prefix, deletedAt),

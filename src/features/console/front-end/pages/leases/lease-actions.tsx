@@ -2,9 +2,9 @@
 import { Link, Plus, RefreshCw, Trash } from 'lucide';
 import { call, UserError } from '../../api/calls.ts';
 import { etcdctl } from '../../api/commands.ts';
-import { readKey } from '../../api/keys.ts';
+import { type KeyChange, readKey } from '../../api/keys.ts';
 import { mayChange } from '../../api/session.ts';
-import { type Bytes, idText, typed } from '../../bytes/text.ts';
+import { type Bytes, idText, shown, typed } from '../../bytes/text.ts';
 import { go } from '../../frame/route.ts';
 import type { Action, ActionList } from '../../parts/actions.ts';
 import { Field } from '../../parts/controls.tsx';
@@ -12,6 +12,7 @@ import { ask } from '../../parts/dialog.tsx';
 import { notifyChange } from '../../parts/notice.tsx';
 import { t } from '../../texts/texts.ts';
 import { applyChanges } from '../keys/apply-changes.tsx';
+import { LeaseEffect } from '../keys/change-plan.tsx';
 import { SomeKeys } from '../keys/key-actions.tsx';
 
 /** etcdctl parses lease IDs as signed numbers. */
@@ -36,6 +37,16 @@ export function grantLeaseAction(): Action | false {
   return mayChange() && { label: t.grantLease, icon: Plus, isMain: true, run: askToGrant };
 }
 
+function askToMove(change: KeyChange): void {
+  ask({
+    title: t.moveTitle(shown(change.key)),
+    action: t.attach,
+    isDanger: true,
+    body: <LeaseEffect {...change} />,
+    run: () => applyChanges([change]),
+  });
+}
+
 function askToAttach(ID: bigint): void {
   ask({
     title: t.attachTitle(idText(ID)),
@@ -50,10 +61,13 @@ function askToAttach(ID: bigint): void {
         <p>{t.attachMeans}</p>
       </>
     ),
-    run: async (values) => {
+    run: async (values, { stop }) => {
       const was = await readKey(typed(values('key')));
+      stop?.throwIfAborted();
       if (was === undefined) throw new UserError(t.noSuchKey);
-      await applyChanges([{ ...was, was, lease: ID }]);
+      const change = { ...was, was, lease: ID };
+      if (was.lease !== 0n && was.lease !== ID) return askToMove(change);
+      await applyChanges([change]);
     },
   });
 }

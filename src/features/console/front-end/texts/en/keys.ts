@@ -66,6 +66,8 @@ export const keys = {
   restoreTitle: (revision: number) => `Restore the value from revision ${count(revision)}?`,
   restoresLease: (lease: string) =>
     `The key will be attached to lease ${lease}, and deleted when that lease expires.`,
+  leavesLease: (lease: string) =>
+    `It will be taken from lease ${lease}, and no longer expire with it.`,
   losesLease: (lease: string) =>
     `The key will be detached from lease ${lease}, and will not expire.`,
   unusableLease: {
@@ -81,7 +83,7 @@ export const keys = {
   format: 'Format',
   invalidJson: (line: number, column: number) => `Invalid JSON at line ${line}, column ${column}.`,
   conflictMarkers:
-    'Both edits changed the part between the conflict markers; yours comes first. Keep one version, and remove the markers.',
+    'The edits could not be merged safely. Between the conflict markers are both versions; yours comes first. Make the value what it should be, and remove the markers.',
   resolveConflicts: 'Not saved: the value still contains conflict markers.',
   conflicts: {
     changed: 'The key was changed while you were editing',
@@ -90,6 +92,7 @@ export const keys = {
   },
   yours: 'Your change',
   theirs: 'Their change',
+  whatSaveChanges: 'What a save would change',
   currentValue: 'Current value',
   keepEditing: 'Keep editing',
   discard: 'Discard my change',
@@ -105,10 +108,13 @@ export const keys = {
     imported: (keys: string) => `Imported ${keys}`,
     restored: (keys: string) => `Restored ${keys}`,
     reverted: (keys: string) => `Reverted ${keys}`,
+    savedAnyway: (keys: string) => `Saved ${keys}: it was too late to cancel`,
   },
   keysDone: (done: number, total: number) => `${count(done)} of ${some(total, 'key')}`,
   stoppedAfter: (done: number, total: number) =>
     `Stopped after ${count(done)} of ${some(total, 'key')}. Those changes remain.`,
+  leftOut: (keys: string) => `. Left out: ${keys}`,
+  nothingToUndo: 'There is nothing to undo: no change was applied.',
   changedMeanwhile: (keys: string) =>
     `Not applied: another client has written in the meantime, to ${keys}.`,
   changedSince: 'Another client has changed this key in the meantime.',
@@ -207,6 +213,7 @@ export const keys = {
   renewed: (id: string) => `Renewed lease ${id}.`,
   attach: 'Attach key',
   attachTitle: (id: string) => `Attach a key to lease ${id}`,
+  moveTitle: (key: string) => `${key} already has a lease. Move it?`,
   attachMeans: 'The key is deleted when the lease expires.',
   revokeLease: 'Revoke lease',
   revokeTitle: (id: string) => `Revoke lease ${id}?`,

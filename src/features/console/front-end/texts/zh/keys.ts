@@ -62,6 +62,7 @@ export const keys: typeof english = {
   restore: '恢复',
   restoreTitle: (revision) => `恢复为修订版本 ${count(revision)} 的值？`,
   restoresLease: (lease) => `该键将绑定到租约 ${lease}，并在租约过期时被删除。`,
+  leavesLease: (lease) => `该键将脱离租约 ${lease}，不再随其过期。`,
   losesLease: (lease) => `该键将与租约 ${lease} 解除绑定，不再过期。`,
   unusableLease: {
     ended: (lease) => `租约 ${lease} 已不存在。没有租约，该键永不过期，锁或注册信息会一直保留。`,
@@ -74,7 +75,8 @@ export const keys: typeof english = {
   fromFile: '从文件读取',
   format: '格式化',
   invalidJson: (line, column) => `第 ${line} 行第 ${column} 列不是有效的 JSON。`,
-  conflictMarkers: '双方都修改了冲突标记之间的内容，你的修改在前。请保留一个版本并删除标记。',
+  conflictMarkers:
+    '无法安全地合并双方的修改。冲突标记之间是两个版本，你的在前。请改成正确的值并删除标记。',
   resolveConflicts: '未保存：值中仍有冲突标记。',
   conflicts: {
     changed: '该键在你编辑期间已被修改',
@@ -83,6 +85,7 @@ export const keys: typeof english = {
   },
   yours: '你的修改',
   theirs: '对方的修改',
+  whatSaveChanges: '保存将产生的更改',
   currentValue: '当前的值',
   keepEditing: '继续编辑',
   discard: '放弃我的修改',
@@ -96,11 +99,14 @@ export const keys: typeof english = {
     deleted: (keys) => `已删除 ${keys}`,
     imported: (keys) => `已导入 ${keys}`,
     restored: (keys) => `已恢复 ${keys}`,
+    savedAnyway: (keys) => `已保存 ${keys}：已来不及取消`,
     reverted: (keys) => `已撤销对 ${keys} 的更改`,
   },
   keysDone: (done, total) => `${count(done)} / ${count(total)} 个键`,
   stoppedAfter: (done, total) =>
     `已停止：${count(total)} 个键中已更改 ${count(done)} 个，这些更改会保留。`,
+  leftOut: (keys) => `。已略过：${keys}`,
+  nothingToUndo: '没有可撤销的内容：未应用任何更改。',
   changedMeanwhile: (keys) => `未应用：期间有其他客户端写入了 ${keys}。`,
   changedSince: '期间有其他客户端更改了此键。',
   deletedMeanwhile: '未删除任何键：这些键已不存在。',
@@ -189,6 +195,7 @@ export const keys: typeof english = {
   renewed: (id) => `已续期租约 ${id}。`,
   attach: '绑定键',
   attachTitle: (id) => `将键绑定到租约 ${id}`,
+  moveTitle: (key) => `${key} 已有租约。要转移吗？`,
   attachMeans: '租约过期时，该键将被删除。',
   revokeLease: '撤销租约',
   revokeTitle: (id) => `撤销租约 ${id}？`,
