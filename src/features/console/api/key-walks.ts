@@ -1,5 +1,5 @@
 /** Scans of key names that may take long. They run in slices, and yield to other requests. */
-import { EMPTY_BYTES, keySuccessor } from '../../../base/bytes.ts';
+import { EMPTY_BYTES, equalBytes, keySuccessor } from '../../../base/bytes.ts';
 import { utf8Text } from '../../../base/utf8.ts';
 import { clipped, type KeyBrowser, type KeySpan, prefixSpan } from '../../../mvcc/index.ts';
 import type {
@@ -86,7 +86,10 @@ function collapsedFolder(
   };
 }
 
-/** The keys that contain a text, ignoring case. Deleted keys fill the room that live ones leave. */
+/**
+ * The keys that contain a text, ignoring case. The key that equals it comes first, and deleted keys
+ * fill the room that live ones leave.
+ */
 export async function search(
   { text, limit }: SearchRequest,
   { spans, step }: Walk,
@@ -95,8 +98,11 @@ export async function search(
   const [live, deleted] = [new Hits(hitsMax), new Hits(hitsMax)];
   const matches = matcherOf(text);
   const visit = (key: Uint8Array, isLive: boolean): void => {
-    if (matches(key)) (isLive ? live : deleted).add({ key, isDeleted: !isLive });
+    if (matches(key) && !equalBytes(key, text))
+      (isLive ? live : deleted).add({ key, isDeleted: !isLive });
   };
+  for (const exact of clipped(spans, { start: text, end: keySuccessor(text) }))
+    (await step()).walk(exact, 1, (key, isLive) => live.add({ key, isDeleted: !isLive }));
   for (const span of spans) {
     for (let start: Uint8Array | undefined = span.start; start !== undefined && !live.more;)
       start = (await step()).walk({ start, end: span.end }, 500, visit);

@@ -17,7 +17,7 @@ import type { Lines, mountPlot } from '../parts/plot.ts';
 import { Empty, Failure, Loaded } from '../parts/states.tsx';
 import { brief, clockTime, millis, size } from '../texts/numbers.ts';
 import { t } from '../texts/texts.ts';
-import { nameOf } from './cluster/member-actions.tsx';
+import { nameOf } from './cluster/cluster-facts.ts';
 
 const COLOURS = ['accent', 'warn', 'good', 'violet', 'text'];
 

@@ -1,6 +1,6 @@
 /** Users, roles and their permissions. */
 import { KeyRound, Plus, Shield, Trash, UserMinus, X } from 'lucide';
-import { useState } from 'preact/hooks';
+import { useEffect, useRef, useState } from 'preact/hooks';
 import { call } from '../../api/calls.ts';
 import { hasLeader, mayAdminister, session } from '../../api/session.ts';
 import { useLoad } from '../../api/use-load.ts';
@@ -217,6 +217,11 @@ function UsersAndRoles({ users, roles }: { users: readonly string[]; roles: read
   const { isAuthEnabled } = session();
   const chosen = route.value.item || itemOf('user', users[0] ?? '');
   const [, kind, name = ''] = /^(user|role)\/(.+)$/s.exec(textOf(chosen) ?? '') ?? [];
+  const details = useRef<HTMLDivElement>(null);
+  // On a narrow screen, the details are below the lists.
+  useEffect(() => {
+    if (route.value.item !== '') details.current?.scrollIntoView({ block: 'nearest' });
+  }, [chosen]);
   return (
     <>
       <Callout
@@ -231,7 +236,7 @@ function UsersAndRoles({ users, roles }: { users: readonly string[]; roles: read
           <Names kind="user" names={users} chosen={chosen} />
           <Names kind="role" names={roles} chosen={chosen} />
         </div>
-        <div class="stack">
+        <div class="stack" ref={details}>
           {kind === 'user' && <User name={name} allRoles={roles} />}
           {kind === 'role' && (
             <Role

@@ -1,11 +1,13 @@
 /** Adds a learner, and shows the command that starts it. */
-import { call, UserError } from '../../api/calls.ts';
+import { call, type Job, UserError } from '../../api/calls.ts';
 import { etcdctl } from '../../api/commands.ts';
 import { bytesOf, idText, shellLine } from '../../bytes/text.ts';
 import { Field, type FormValues } from '../../parts/controls.tsx';
 import { ask } from '../../parts/dialog.tsx';
 import { t } from '../../texts/texts.ts';
-import type { ClusterFacts } from './member-actions.tsx';
+import { type ClusterFacts, nameOf, type ShownMember } from './cluster-facts.ts';
+
+const NAME = String.raw`\w[\w.\-]*`;
 
 /** A member listens only on an IP address or on localhost. */
 function listenUrlOf(peerUrl: string): string {
@@ -16,40 +18,81 @@ function listenUrlOf(peerUrl: string): string {
  * The page does not know how the other members protect their client URLs, so the learner serves
  * clients only on a socket of its own user.
  */
-function startCommand(name: string, peerUrl: string, { members }: ClusterFacts): string {
+function startCommand(
+  name: string,
+  peerUrls: readonly string[],
+  members: readonly ShownMember[],
+): string {
   const others = members.flatMap((member) =>
-    member.peerUrls.map((url) => `${member.name || idText(member.id)}=${url}`),
+    member.peerUrls.map((url) => `${nameOf(member)}=${url}`),
   );
   const flags = [
     `--name=${name}`,
     `--data-dir=${name}.etcd`,
-    `--initial-cluster=${[...others, `${name}=${peerUrl}`].join()}`,
+    `--initial-cluster=${[...others, ...peerUrls.map((url) => `${name}=${url}`)].join()}`,
     '--initial-cluster-state=existing',
-    `--listen-peer-urls=${listenUrlOf(peerUrl)}`,
-    `--initial-advertise-peer-urls=${peerUrl}`,
+    `--listen-peer-urls=${peerUrls.map(listenUrlOf).join()}`,
+    `--initial-advertise-peer-urls=${peerUrls.join()}`,
     `--listen-client-urls=unix://${name}.sock`,
     '--advertise-client-urls=none',
   ];
   return `umask 077; ${shellLine(['etcd-ts', ...flags].map(bytesOf))}`;
 }
 
-async function addLearner(values: FormValues): Promise<void> {
+const isTls = (url: string): boolean => url.startsWith('https:');
+
+function StartNotes({ peerUrls }: { peerUrls: readonly string[] }) {
+  return (
+    <>
+      <p>{t.learner.startMeans}</p>
+      {peerUrls.some(isTls) && <p class="box warn">{t.learner.addTlsFlags}</p>}
+    </>
+  );
+}
+
+/** The cluster learns a member's name only when that starts, so it is asked for again. */
+export function showStartCommand({ id, peerUrls }: ShownMember, { members }: ClusterFacts): void {
+  const others = members.filter((member) => member.id !== id);
+  const isFree = (name: string): boolean =>
+    new RegExp(`^${NAME}$`).test(name) && !others.some((member) => member.name === name);
+  ask({
+    title: t.learner.startCommand,
+    body: (
+      <>
+        <Field label={t.name} name="name" defaultValue={`learner-${idText(id).slice(0, 4)}`} />
+        <StartNotes peerUrls={peerUrls} />
+      </>
+    ),
+    command: (values) =>
+      isFree(values('name')) ? startCommand(values('name'), peerUrls, others) : undefined,
+  });
+}
+
+/** The server counts a learner like a voter in this check, as etcd does, although no quorum is at risk. */
+function explainRejection(error: Error, { members }: ClusterFacts): never {
+  if (!error.message.includes('unhealthy cluster')) throw error;
+  const down = members.filter(({ isConnected, isLearner }) => !isConnected && !isLearner);
+  throw new UserError(
+    down.length === 0
+      ? t.learner.justConnected
+      : `${t.membersDown(down.map(nameOf))} ${t.learner.needsVoters}`,
+  );
+}
+
+async function addLearner(values: FormValues, { stop }: Job): Promise<void> {
   const [name, peerUrl] = [values('name'), values('peerUrl')];
-  const cluster = await call('Members', {});
-  const isTls = (url: string): boolean => url.startsWith('https:');
+  const cluster = await call('Members', {}, stop);
   if (cluster.members.some((member) => member.name === name)) throw new UserError(t.errors.exists);
   if (!isTls(peerUrl) && cluster.members.every(({ peerUrls }) => peerUrls.every(isTls)))
     throw new UserError(t.learner.needsTls);
-  await call('MemberAdd', { peerURLs: [peerUrl], isLearner: true });
+  await call('MemberAdd', { peerURLs: [peerUrl], isLearner: true }).catch((error: Error) =>
+    explainRejection(error, cluster),
+  );
+  stop?.throwIfAborted();
   ask({
     title: t.learner.startTitle(name),
-    body: (
-      <>
-        <p>{t.learner.startMeans}</p>
-        {isTls(peerUrl) && <p class="box warn">{t.learner.addTlsFlags}</p>}
-      </>
-    ),
-    command: startCommand(name, peerUrl, cluster),
+    body: <StartNotes peerUrls={[peerUrl]} />,
+    command: startCommand(name, [peerUrl], cluster.members),
   });
 }
 
@@ -60,7 +103,7 @@ export function askToAddLearner(): void {
     body: (
       <>
         <p>{t.learner.means}</p>
-        <Field label={t.name} name="name" pattern="\w[\w.\-]*" required />
+        <Field label={t.name} name="name" pattern={NAME} required />
         <Field
           label={t.learner.peerUrl}
           name="peerUrl"

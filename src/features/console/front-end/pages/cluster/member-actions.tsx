@@ -1,28 +1,21 @@
 /** The actions on a member, and on alarms. */
-import { ArrowUp, ChartLine, Crown, Replace, Stethoscope, Trash, Wrench } from 'lucide';
+import { ArrowUp, ChartLine, Crown, Replace, Stethoscope, Terminal, Trash, Wrench } from 'lucide';
 import { call } from '../../api/calls.ts';
 import { etcdctl, etcdutl } from '../../api/commands.ts';
 import { mayAdminister, session } from '../../api/session.ts';
-import type { Answered } from '../../api/wire.ts';
 import { idText } from '../../bytes/text.ts';
 import { go } from '../../frame/route.ts';
-import type { ActionList } from '../../parts/actions.ts';
+import type { Action, ActionList } from '../../parts/actions.ts';
 import { Command } from '../../parts/command.tsx';
 import { ask } from '../../parts/dialog.tsx';
 import { notify } from '../../parts/notice.tsx';
 import { t } from '../../texts/texts.ts';
+import { type ClusterFacts, nameOf, type ShownMember } from './cluster-facts.ts';
 import { quorumOf } from './quorum.ts';
-
-export type ClusterFacts = Answered<'Members'>;
-export type ShownMember = ClusterFacts['members'][number];
 
 const DEACTIVATE = 2;
 const ALARM_TYPES = { NOSPACE: 1, CORRUPT: 2 } as const;
 type AlarmName = keyof typeof ALARM_TYPES;
-
-export function nameOf({ name, id }: ShownMember): string {
-  return name || idText(id);
-}
 
 export async function disarm(name: AlarmName): Promise<void> {
   const { alarms } = await call('Members', {});
@@ -120,6 +113,14 @@ function showReplacement(member: ShownMember): void {
   ask({ title: t.replaceTitle(nameOf(member)), body: <p>{t.replaceMeans}</p>, command });
 }
 
+/** Available until a learner has first started, and published its name. */
+function startAction(member: ShownMember, cluster: ClusterFacts): Action | false {
+  const run = async () => (await import('./add-learner.tsx')).showStartCommand(member, cluster);
+  return (
+    member.isLearner && member.name === '' && { label: t.learner.startCommand, icon: Terminal, run }
+  );
+}
+
 export function memberActions(member: ShownMember, cluster: ClusterFacts): ActionList {
   const { id, isLearner, isConnected, facts } = member;
   // The leader is asked with a peer request that etcd does not have.
@@ -146,6 +147,7 @@ export function memberActions(member: ShownMember, cluster: ClusterFacts): Actio
     { label: t.remove, icon: Trash, isDanger: true, run: () => askToRemove(member, cluster) },
   ];
   return [
+    startAction(member, cluster),
     !isConnected && {
       label: t.troubleshoot,
       icon: Stethoscope,

@@ -8,7 +8,8 @@ import { Icon } from '../../parts/icon.tsx';
 import { Menu } from '../../parts/menu.tsx';
 import { count, millis, size } from '../../texts/numbers.ts';
 import { t } from '../../texts/texts.ts';
-import { type ClusterFacts, memberActions, nameOf, type ShownMember } from './member-actions.tsx';
+import { type ClusterFacts, nameOf, type ShownMember } from './cluster-facts.ts';
+import { memberActions } from './member-actions.tsx';
 
 export function MemberTable({ cluster }: { cluster: ClusterFacts }) {
   const heads = [

@@ -9,7 +9,7 @@ import { Table } from '../../parts/controls.tsx';
 import { Loaded } from '../../parts/states.tsx';
 import { percent, size } from '../../texts/numbers.ts';
 import { t } from '../../texts/texts.ts';
-import type { ClusterFacts } from './member-actions.tsx';
+import type { ClusterFacts } from './cluster-facts.ts';
 
 export function SpaceUsage({ cluster }: { cluster: ClusterFacts }) {
   const load = useLoad((stop) => call('Sizes', {}, stop), [cluster.alarms.length], 10_000);

@@ -7,14 +7,8 @@ import { Callout, type Severity } from '../../parts/callout.tsx';
 import { Button } from '../../parts/controls.tsx';
 import { ask } from '../../parts/dialog.tsx';
 import { t } from '../../texts/texts.ts';
-import {
-  type ClusterFacts,
-  disarm,
-  disarmCommand,
-  nameOf,
-  type ShownMember,
-  showTroubleshooting,
-} from './member-actions.tsx';
+import { type ClusterFacts, nameOf, type ShownMember } from './cluster-facts.ts';
+import { disarm, disarmCommand, showTroubleshooting } from './member-actions.tsx';
 import { quorumOf } from './quorum.ts';
 
 const SLOW_SYNC_US = 25_000;

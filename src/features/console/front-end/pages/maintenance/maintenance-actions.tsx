@@ -12,13 +12,8 @@ import { downloadUrl } from '../../parts/download.ts';
 import { chosenRevision, MomentFields } from '../../parts/moment.tsx';
 import { notify } from '../../parts/notice.tsx';
 import { t } from '../../texts/texts.ts';
-import {
-  type ClusterFacts,
-  disarm,
-  disarmCommand,
-  nameOf,
-  type ShownMember,
-} from '../cluster/member-actions.tsx';
+import { type ClusterFacts, nameOf, type ShownMember } from '../cluster/cluster-facts.ts';
+import { disarm, disarmCommand } from '../cluster/member-actions.tsx';
 import { isRunning, runSteps, type Step } from './steps.ts';
 
 const KEPT_MS = 3_600_000;
@@ -76,8 +71,8 @@ async function clearNospace(): Promise<void> {
 async function finishReclaiming(): Promise<string | undefined> {
   const cluster = await call('Members', {});
   const alarms = cluster.alarms.filter(({ name }) => name === 'NOSPACE');
-  checkRoom(cluster, (quota) => Math.min(session().requestBytesMax, quota / 5));
   if (alarms.length === 0) return t.nothingToClear;
+  checkRoom(cluster, (quota) => Math.min(session().requestBytesMax, quota / 5));
   const unmeasured = cluster.members.filter(
     ({ id, facts, isConnected }) =>
       isConnected && facts === undefined && alarms.some(({ member }) => member === id),
@@ -117,7 +112,7 @@ function askToCompact(action: string, then: readonly Step[]): void {
   });
 }
 
-async function askToReclaim(): Promise<void> {
+export async function askToReclaim(): Promise<void> {
   const cluster = await call('Members', {});
   askToCompact(t.reclaim, [...defragmentSteps(cluster), ['disarm', finishReclaiming]]);
 }

@@ -6,12 +6,18 @@ import { useLoad } from '../../api/use-load.ts';
 import { shellLine } from '../../bytes/text.ts';
 import { Command } from '../../parts/command.tsx';
 import { Buttons } from '../../parts/menu.tsx';
+import { attempt } from '../../parts/notice.tsx';
 import { Failure, ForRoot, Loaded } from '../../parts/states.tsx';
 import { percent, size as sizeText } from '../../texts/numbers.ts';
 import { t } from '../../texts/texts.ts';
-import { type ClusterFacts, nameOf, type ShownMember } from '../cluster/member-actions.tsx';
+import { type ClusterFacts, nameOf, type ShownMember } from '../cluster/cluster-facts.ts';
 import { NEARLY_FULL } from '../cluster/verdict.tsx';
-import { leaderLast, maintenanceActions, snapshotName } from './maintenance-actions.tsx';
+import {
+  askToReclaim,
+  leaderLast,
+  maintenanceActions,
+  snapshotName,
+} from './maintenance-actions.tsx';
 import { forgetResults, isRunning, progress, runOpenSteps, type Step } from './steps.ts';
 
 const STATE_STYLES = { pending: '', working: '', done: 'good', idle: 'warn', failed: 'bad' };
@@ -26,11 +32,13 @@ function StepState({ step }: { step: Step[0] }) {
   );
 }
 
+/** Keys that were deleted to make room free nothing until a new compaction, which needs a confirmation. */
 function Failures() {
-  const retry = (): void => void (isRunning() || runOpenSteps());
-  return [...progress.value.values()].map(
-    (state) => state.kind === 'failed' && <Failure error={state.error} retry={retry} />,
-  );
+  return [...progress.value].map(([[name], state]) => {
+    const act = name === 'disarm' ? askToReclaim : runOpenSteps;
+    const retry = (): void => void (isRunning() || attempt(act));
+    return state.kind === 'failed' && <Failure error={state.error} retry={retry} />;
+  });
 }
 
 function spaceText({ facts, error }: ShownMember): string {

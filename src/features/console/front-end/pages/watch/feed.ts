@@ -9,7 +9,6 @@ const FEED_BYTES = 24_000_000;
 const PER_SECOND = 50;
 
 export interface SeenChange {
-  readonly number: number;
   readonly key: Bytes;
   readonly revision: number;
   /** The number of restores that have taken the revision back before this event. */
@@ -69,6 +68,8 @@ interface Progress {
 
 export class Feed {
   seen = 0;
+  /** The lowest revision of all events that were seen, also of those that were not kept. */
+  firstRevision = Infinity;
   /** Events before this revision were compacted before the watch could receive them; 0 for none. */
   compactedTo = 0;
   /** The revision of the cluster when it was found to have been restored; 0 if it has not. */
@@ -93,6 +94,11 @@ export class Feed {
     this.#start = start;
   }
 
+  /** The text that was last passed to {@link matching}. */
+  get filter(): Bytes {
+    return this.#filtered?.text ?? '';
+  }
+
   /** The events whose key contains `text`. */
   matching(text: Bytes): Pick<Recent, 'changes' | 'skipped'> {
     if (text === '') this.#filtered = undefined;
@@ -101,6 +107,11 @@ export class Feed {
       this.#filtered = { text, recent: new Recent(changes, this.#all.skipped) };
     }
     return this.#filtered?.recent ?? this.#all;
+  }
+
+  /** Whether a replay from `firstRevision` may find events that are not among `changes`. */
+  lacks(changes: readonly SeenChange[]): boolean {
+    return this.seen > changes.length && this.firstRevision < Infinity;
   }
 
   /**
@@ -127,6 +138,7 @@ export class Feed {
     this.#newest = revision;
     if (!hasGoneBack) return false;
     [this.#watchers, this.#ahead, this.#start] = [[], [], revision + 1];
+    this.firstRevision = Infinity;
     this.#restores++;
     return true;
   }
@@ -159,8 +171,8 @@ export class Feed {
   #add({ type, kv, prevKv }: Answered<'Watch'>['events'][number], nowMs: number): void {
     const { key, modRevision: revision } = kv;
     if (this.#ahead.some(({ range, next }) => revision < next && holds(range, key))) return;
+    this.seen++;
     const change = {
-      number: ++this.seen,
       key,
       revision,
       restores: this.#restores,
@@ -169,6 +181,7 @@ export class Feed {
       before: prevKv?.value,
       after: type === 0 ? kv.value : undefined,
     };
+    this.firstRevision = Math.min(this.firstRevision, revision);
     this.#all.add(change);
     if (this.#filtered !== undefined && key.includes(this.#filtered.text))
       this.#filtered.recent.add(change);

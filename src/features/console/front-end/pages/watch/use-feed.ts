@@ -14,8 +14,19 @@ const RETRY_MS = { first: 250, longest: 5000 };
 
 export type WatchState = 'connecting' | 'live' | 'reconnecting' | 'paused' | 'failed';
 
+/** The last feed, and the mark of its entry in the browser's history. Going back to that continues it. */
+let last: { readonly mark: number; readonly feed: Feed } | undefined;
+
+function startFeed(revision: number): Feed {
+  last = { mark: Math.random(), feed: new Feed(revision) };
+  history.replaceState(last.mark, '');
+  return last.feed;
+}
+
 export function useFeed({ item, folder = '', revision }: Place, isPaused: boolean) {
-  const [feed] = useState(() => new Feed(revision));
+  const [feed, setFeed] = useState(() =>
+    last !== undefined && last.mark === history.state ? last.feed : startFeed(revision),
+  );
   const [error, setError] = useState<Error>();
   const [connection, setConnection] = useState<WatchState>('connecting');
   const [, setDrawn] = useState(0);
@@ -67,11 +78,12 @@ export function useFeed({ item, folder = '', revision }: Place, isPaused: boolea
       clearInterval(draws);
       setConnection('reconnecting');
     };
-  }, [isOn, rangesText]);
+  }, [isOn, rangesText, feed]);
   const state =
     (error !== undefined && 'failed') ||
     (!isWanted && 'paused') ||
     (!isOn && 'reconnecting') ||
     connection;
-  return { feed, state, error, retry: () => setError(undefined) };
+  const replay = (): void => setFeed(startFeed(feed.firstRevision));
+  return { feed, state, error, retry: () => setError(undefined), replay };
 }

@@ -1,10 +1,11 @@
 /** Changes as they happen, or replayed from a past revision. */
-import { Pause, Play, Radio } from 'lucide';
+import { History, Pause, Play, Radio } from 'lucide';
 import { useEffect, useState } from 'preact/hooks';
 import { etcdctl } from '../../api/commands.ts';
 import { hasLeader, mayReadAllBelow, session } from '../../api/session.ts';
 import { shown, typed } from '../../bytes/text.ts';
 import { go, href, type Place, route } from '../../frame/route.ts';
+import type { ActionList } from '../../parts/actions.ts';
 import { Command } from '../../parts/command.tsx';
 import { Button, Field, submitted } from '../../parts/controls.tsx';
 import { Buttons } from '../../parts/menu.tsx';
@@ -12,7 +13,7 @@ import { Empty, Failure, NotOnLearner, Spinner } from '../../parts/states.tsx';
 import { Diff, ValueView } from '../../parts/value-view.tsx';
 import { clockTime } from '../../texts/numbers.ts';
 import { t } from '../../texts/texts.ts';
-import type { SeenChange } from './feed.ts';
+import { FEED_CHANGES_MAX, type Feed, type SeenChange } from './feed.ts';
 import { useFeed, type WatchState } from './use-feed.ts';
 
 const ANNOUNCE_MS = 10_000;
@@ -62,28 +63,56 @@ function Change({ change }: { change: SeenChange }) {
   );
 }
 
-/** Without a leader the watch stays open, but misses what the other members may be committing. */
-function StateTag({ state }: { state: WatchState }) {
-  if (state === 'live' && !hasLeader.value) return <span class="tag warn">{t.noLeader}</span>;
-  return <span class={`tag ${STATE_STYLES[state]}`}>{t.watchStates[state]}</span>;
+/** An open watch receives nothing without a leader, or before its start revision exists. */
+function statusOf(state: WatchState, { revision }: Place, { seen }: Feed) {
+  const status = { style: STATE_STYLES[state], tag: t.watchStates[state], empty: t.notWatching };
+  if (state !== 'live') return status;
+  if (!hasLeader.value) return { ...status, style: 'warn', tag: t.noLeader };
+  const current = session().revision;
+  if (seen === 0 && revision > current + 1)
+    return { style: 'warn', tag: t.waiting, empty: t.waitsForRevision(revision, current) };
+  return { ...status, empty: t.noChanges };
+}
+
+/** Tells screen readers the number of events, at a rate that they can follow. */
+function Announcement({ feed }: { feed: Feed }) {
+  const [announced, setAnnounced] = useState(0);
+  useEffect(() => {
+    const timer = setInterval(() => setAnnounced(feed.seen), ANNOUNCE_MS);
+    return () => clearInterval(timer);
+  }, [feed]);
+  return (
+    <p class="unseen" role="status">
+      {t.changeCount(announced)}
+    </p>
+  );
 }
 
 function Watching({ place }: { place: Place }) {
   const [isPaused, setPaused] = useState(false);
-  const [filter, setFilter] = useState('');
   const [rows, setRows] = useState(ROWS);
-  const [announced, setAnnounced] = useState(0);
-  const { feed, state, error, retry } = useFeed(place, isPaused);
-  useEffect(() => {
-    const timer = setInterval(() => setAnnounced(feed.seen), ANNOUNCE_MS);
-    return () => clearInterval(timer);
-  }, []);
+  const { feed, state, error, retry, replay } = useFeed(place, isPaused);
+  const [filter, setFilter] = useState(shown(feed.filter));
   const { changes, skipped } = feed.matching(typed(filter));
+  const { style, tag, empty } = statusOf(state, place, feed);
+  const replayNow = (): void => {
+    replay();
+    setPaused(false);
+  };
+  const actions: ActionList = [
+    feed.lacks(changes) && { label: t.replay, icon: History, run: replayNow },
+    {
+      label: isPaused ? t.resume : t.pause,
+      icon: isPaused ? Play : Pause,
+      shortcut: 'p',
+      run: () => setPaused(!isPaused),
+    },
+  ];
   return (
     <section class="box">
       <div class="head bar">
         <h2>
-          {t.changeCount(feed.seen)} <StateTag state={state} />
+          {t.changeCount(feed.seen)} <span class={`tag ${style}`}>{tag}</span>
         </h2>
         <Field
           label={t.filter}
@@ -91,36 +120,22 @@ function Watching({ place }: { place: Place }) {
           value={filter}
           onInput={({ currentTarget }) => setFilter(currentTarget.value)}
         />
-        <Buttons
-          of={[
-            {
-              label: isPaused ? t.resume : t.pause,
-              icon: isPaused ? Play : Pause,
-              shortcut: 'p',
-              run: () => setPaused(!isPaused),
-            },
-          ]}
-        />
+        <Buttons of={actions} />
       </div>
-      <p class="unseen" role="status">
-        {t.changeCount(announced)}
-      </p>
+      <Announcement feed={feed} />
       <Failure error={error} retry={retry} />
-      {skipped > 0 && <p class="box warn">{t.flood(skipped)}</p>}
+      {skipped > 0 && <p class="box warn">{t.flood(skipped, FEED_CHANGES_MAX)}</p>}
       {feed.restoredAt > 0 && <p class="box warn">{t.watchRestored(feed.restoredAt)}</p>}
       {feed.compactedTo > 0 && <p class="box warn">{t.watchGap(feed.compactedTo)}</p>}
       {state === 'connecting' && <Spinner />}
       {changes.length === 0 && state !== 'connecting' && state !== 'failed' && (
-        <Empty
-          icon={Radio}
-          text={state === 'live' && hasLeader.value ? t.noChanges : t.notWatching}
-        >
+        <Empty icon={Radio} text={empty}>
           <Command line={watchCommand(place)} />
         </Empty>
       )}
       <ol class="feed">
         {changes.slice(0, rows).map((change) => (
-          <Change key={change.number} change={change} />
+          <Change key={`${change.restores} ${change.revision} ${change.key}`} change={change} />
         ))}
       </ol>
       {changes.length > rows && (

@@ -216,6 +216,10 @@ export const cluster = {
     means: 'A learner gets a copy of all data. It does not vote until you promote it.',
     peerUrl: 'Peer URL',
     needsTls: 'The other members have https peer URLs, so the learner needs one too.',
+    needsVoters:
+      'Until that is resolved, the cluster accepts no new member, not even a learner. Start what is down, or remove it if it is lost for good.',
+    justConnected: 'A voting member has only just connected. Try again in a few seconds.',
+    startCommand: 'Start command',
     startTitle: (name: string) => `${name} was added. Now start it`,
     startMeans:
       'Run this on its host, with the quota and timeouts of the other members. It serves clients only on a private socket. Before you promote it, restart it with client URLs and their TLS flags.',

@@ -187,13 +187,17 @@ export const keys = {
     failed: 'Stopped',
   },
   noChanges: 'Watching. Changes appear here as they happen.',
+  replay: 'Replay',
+  waiting: 'Waiting',
+  waitsForRevision: (start: number, current: number) =>
+    `The cluster is at revision ${count(current)}. No change is shown until it reaches revision ${count(start)}.`,
   notWatching: 'Changes will appear when the watch resumes.',
   watchRestored: (revision: number) =>
     `The cluster seems to have been restored, and was then at revision ${count(revision)}. Changes shown before that may be undone, and others may be missing.`,
   watchGap: (revision: number) =>
     `Events before revision ${count(revision)} may be missing, because they were compacted.`,
-  flood: (n: number) =>
-    `More than 50 events per second: ${count(n)} were counted but not shown. Narrow the prefix or the filter to see all.`,
+  flood: (n: number, kept: number) =>
+    `More than 50 events per second: ${count(n)} were counted but not shown. “Replay” reads them again, and shows the newest ${count(kept)} that match the filter.`,
   lease: 'Lease',
   leaseNamed: (id: string) => `Lease ${id}`,
   leaseCount: (n: number) => some(n, 'lease'),

@@ -197,6 +197,10 @@ export const cluster: typeof english = {
     means: 'learner 会获得全部数据的副本，提升之前不参与投票。',
     peerUrl: 'Peer URL',
     needsTls: '其他成员使用 https 的 peer URL，learner 也必须使用。',
+    needsVoters:
+      '在此之前，集群不接受新成员，learner 也不例外。请启动宕机的成员；若已永久丢失，请将其移除。',
+    justConnected: '有投票成员刚刚连接。请几秒后重试。',
+    startCommand: '启动命令',
     startTitle: (name) => `已添加 ${name}，请启动它`,
     startMeans:
       '请在其主机上运行此命令，并使用与其他成员相同的配额和超时。它只在私有套接字上为客户端提供服务。提升之前，请加上客户端 URL 及其 TLS 参数后重启。',

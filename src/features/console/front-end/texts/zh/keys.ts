@@ -171,12 +171,16 @@ export const keys: typeof english = {
     failed: '已停止',
   },
   noChanges: '正在监听，变更会实时显示在这里。',
+  replay: '重放',
+  waiting: '等待中',
+  waitsForRevision: (start, current) =>
+    `集群当前的修订版本为 ${count(current)}。到达修订版本 ${count(start)} 之前不会显示任何更改。`,
   notWatching: '监听恢复后会显示期间的变更。',
   watchRestored: (revision) =>
     `集群似乎已被恢复，当时的修订版本为 ${count(revision)}。此前显示的变更可能已被撤销，其他变更可能有缺失。`,
   watchGap: (revision) => `修订版本 ${count(revision)} 之前的事件已被压缩，可能有缺失。`,
-  flood: (n) =>
-    `每秒事件超过 50 个：有 ${count(n)} 个只计数、未显示。缩小前缀或筛选范围即可看到全部。`,
+  flood: (n, kept) =>
+    `每秒事件超过 50 个：有 ${count(n)} 个只计数、未显示。“重放”会重新读取它们，并显示符合筛选条件的最新 ${count(kept)} 个。`,
   lease: '租约',
   leaseNamed: (id) => `租约 ${id}`,
   leaseCount: (n) => `${count(n)} 个租约`,
