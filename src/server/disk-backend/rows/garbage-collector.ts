@@ -14,7 +14,7 @@ import type { RowFiles } from './row-files.ts';
 const STEP_BYTES = 1024 * 1024;
 /** The garbage ratio above which a file is drained, by one step per commit. */
 const GARBAGE_SHARE = 0.5;
-/** The garbage ratio above which a file is drained urgently, or by a defragmentation. */
+/** The garbage ratio above which a file is drained urgently. */
 const GARBAGE_SHARE_MIN = 1 / 16;
 /** Collection is urgent once garbage exceeds this share of the live chunks. */
 const LIVE_SHARE = 1 / 3;
@@ -109,15 +109,15 @@ export class GarbageCollector {
   }
 
   /**
-   * Drains the files that have garbage and hold chunks in `span`. Rejects with BACKEND_NO_SPACE if
+   * Drains the files that hold chunks in `span` and have any garbage, which may be a secret. Rejects with BACKEND_NO_SPACE if
    * a chunk does not fit on the disk, after draining the other files.
    */
   async collect(span: ChunkSpan): Promise<void> {
     const { directory, files, runExclusive } = this.#ports;
     let pending = await runExclusive(async () => {
-      await files.closeLast(GARBAGE_SHARE_MIN);
+      await files.closeLast();
       const inSpan = directory.filesIn(span);
-      return files.toDrain(GARBAGE_SHARE_MIN).filter((file) => inSpan.has(file));
+      return files.toDrain(0).filter((file) => inSpan.has(file));
     });
     await files.freed();
     // Retry while there is progress: draining one file may free the space that another needs.
