@@ -11,6 +11,8 @@ import { PeerAgents } from '../../server/client/peer-agents.ts';
 import { requestPeer } from '../../server/client/peer-request.ts';
 import { Session, type SessionOptions } from '../../server/client/session.ts';
 
+const ANOTHER = 'another member responds at its client URL';
+
 /** What a member's `/metrics` say about the cluster. */
 export interface PeerView {
   readonly isLeader: boolean;
@@ -41,7 +43,10 @@ export interface MemberProbe {
 /** A probe that connects with the TLS settings and the dial timeout of `options`. */
 export function memberProbe(options: SessionOptions): MemberProbe {
   return {
-    failureOf: (member) => failureOf(options, member),
+    failureOf: async (member) => {
+      const failure = await failureOf(options, member);
+      return failure !== undefined && (await readPeerView(options, member)) ? undefined : failure;
+    },
     readPeerView: (member) => readPeerView(options, member),
   };
 }
@@ -66,27 +71,44 @@ export function parsePeerView(metrics: string, { ID }: Pick<Member, 'ID'>): Peer
   };
 }
 
-async function readPeerView(
+/**
+ * The advertised URLs may be valid only elsewhere, as with a container's published ports. A member
+ * is therefore also sought at the endpoints, and at its peer host with their ports.
+ */
+function urlsOf({ endpoints, tls }: SessionOptions, { clientURLs, peerURLs }: Member): string[] {
+  const given = endpoints.map((one) =>
+    one.includes('://') ? one : `${tls ? 'https' : 'http'}://${one}`,
+  );
+  const atPeerHosts = given.flatMap((url) =>
+    peerURLs.flatMap((peerURL) => {
+      const [endpoint, peer] = [URL.parse(url), URL.parse(peerURL)];
+      return endpoint !== null && endpoint.port !== '' && peer !== null
+        ? `${endpoint.protocol}//${peer.hostname}:${endpoint.port}`
+        : [];
+    }),
+  );
+  return [...new Set([...clientURLs, ...given, ...atPeerHosts])];
+}
+
+/** The first result of `parse` for the `/metrics` at these URLs. */
+async function findInMetrics<T>(
   { tls, dialTimeoutMs }: SessionOptions,
-  member: Member,
-): Promise<PeerView | undefined> {
+  urls: readonly string[],
+  parse: (metrics: string) => T | undefined,
+): Promise<T | undefined> {
   const agents = new PeerAgents(tls);
-  try {
-    for (const peerURL of member.clientURLs) {
-      const request = {
-        peerURL,
-        path: '/metrics',
-        method: 'GET',
-        timeoutMs: 2 * dialTimeoutMs,
-      } as const;
-      const response = await requestPeer(request, agents).catch(() => undefined);
-      const view = parsePeerView(response?.body.toString() ?? '', member);
-      if (view !== undefined) return view;
-    }
-    return undefined;
-  } finally {
-    agents.destroy();
-  }
+  const request = { path: '/metrics', method: 'GET', timeoutMs: 2 * dialTimeoutMs } as const;
+  const read = async (peerURL: string): Promise<T> => {
+    const { body } = await requestPeer({ ...request, peerURL }, agents);
+    return parse(body.toString()) ?? Promise.reject(new RpcError('NotFound', peerURL));
+  };
+  return Promise.any(urls.map(read))
+    .catch(() => undefined)
+    .finally(() => agents.destroy());
+}
+
+function readPeerView(options: SessionOptions, member: Member): Promise<PeerView | undefined> {
+  return findInMetrics(options, urlsOf(options, member), (page) => parsePeerView(page, member));
 }
 
 async function failureOf(
@@ -102,14 +124,17 @@ async function failureOf(
   });
   try {
     const { header } = await session.call(MaintenanceService.methods.Status, {});
-    return header?.memberId === ID ? undefined : 'another member responds at its client URL';
+    return header?.memberId === ID ? undefined : ANOTHER;
   } catch (error) {
     // Any other error, such as a demand for authentication, comes from a running server.
     const isRunning =
       error instanceof RpcError &&
       error.code !== 'Unavailable' &&
       error.code !== 'DeadlineExceeded';
-    return isRunning ? undefined : messageOf(error);
+    if (!isRunning) return messageOf(error);
+    const idOf = (page: string) => /^etcd_server_id\{server_id="(\w+)"/m.exec(page)?.[1];
+    const id = await findInMetrics(options, endpoints, idOf);
+    return id === undefined || id === hexId(ID) ? undefined : ANOTHER;
   } finally {
     session.close();
   }

@@ -136,7 +136,7 @@ async function checkQuorum(
   const causes = dead.map((one) => `${namesOf([one])} (${failures[members.indexOf(one)]})`);
   throw new ReplaceError(
     `${alive} of ${voters.length} voters respond, and the quorum is ${quorum}; not responding: ${causes.join(', ')}. ` +
-      'Start one of them, or see docs/guide/lost-quorum.md',
+      'If they are running, add URLs that reach them to --endpoints. Otherwise start one of them, or see docs/guide/lost-quorum.md',
   );
 }
 

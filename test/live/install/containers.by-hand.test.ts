@@ -87,7 +87,7 @@ describe('containers, as documented', { skip: SKIP }, () => {
     assert.equal(await docker(...member), 'snap\nwal\n');
   });
 
-  it('on loopback: etcdctl inside, a crash, a stop, removal while down and while running', async () => {
+  it('on loopback: etcdctl inside, a crash, a lost volume, a stop, removal while down and while running', async () => {
     await typed(`${documented(PAGE, /^docker compose up.*/m)} --detach`, folder);
     await healthy('a', 'b', 'c');
     assert.equal(await compose('port', 'c', '2379'), '127.0.0.1:32379\n');
@@ -98,6 +98,15 @@ describe('containers, as documented', { skip: SKIP }, () => {
     await compose('exec', '-T', '--detach', 'b', 'sh', '-c', crash);
     await until('a restart', async () => (await inspect(STATE, 'b')) === 'running 1\n');
     await healthy('b');
+
+    await compose('stop', 'c');
+    await compose('run', '--rm', '--no-deps', '-T', 'c', 'rm', '-r', 'c.etcd');
+    await compose('start', 'c');
+    await until('the refusal', async () =>
+      /already been bootstrapped/.test(await compose('logs', 'c')),
+    );
+    assert.match(await type(/^docker compose stop c.*\n.*\n.*/m), /has replaced/);
+    await healthy('a', 'b', 'c');
 
     await compose('stop', 'b', 'c');
     assert.equal(await inspect('{{.State.ExitCode}}', 'b', 'c'), '0\n0\n');

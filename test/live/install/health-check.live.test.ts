@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { rmSync } from 'node:fs';
+import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { freePort, run, temporaryFolder } from '../../support/processes.ts';
@@ -42,7 +42,7 @@ async function start(t: TestContext, logged: string, more: Record<string, string
     const { code, stdout } = await run(process.execPath, [script], { env });
     return `${code} ${stdout}`;
   };
-  return { member, check };
+  return { member, check, log: () => log };
 }
 
 describe("the image's health check", { concurrency: true }, () => {
@@ -55,6 +55,33 @@ describe("the image's health check", { concurrency: true }, () => {
     );
     assert.match(await check(), /^0 .*livez: 200/);
   });
+
+  for (const isMutual of [false, true])
+    it(`HTTPS in a configuration file, ${isMutual ? 'with' : 'without'} client certificates -> healthy, and nothing is rejected`, async (t) => {
+      const pki = temporaryFolder();
+      t.after(() => rmSync(pki, { recursive: true }));
+      await run(join(ROOT, 'contrib/tls/make-certificates'), [pki, 'member=IP:127.0.0.1']);
+      const url = `https://127.0.0.1:${await freePort()}`;
+      const settings = {
+        'data-dir': join(pki, 'data'),
+        'listen-peer-urls': await freeUrl(),
+        'listen-client-urls': url,
+        'advertise-client-urls': url,
+        'client-transport-security': {
+          'cert-file': join(pki, 'member.crt'),
+          'key-file': join(pki, 'member.key'),
+          'trusted-ca-file': isMutual ? join(pki, 'ca.crt') : '',
+        },
+      };
+      const file = join(pki, 'etcd.yaml');
+      writeFileSync(file, JSON.stringify(settings));
+      const { member, check, log } = await start(t, 'ready to serve', { ETCD_CONFIG_FILE: file });
+      assert.match(await check(), isMutual ? /^0 https.*handshake/ : /^0 https.*livez: 200/);
+      member.kill();
+      await once(member, 'close');
+      assert.doesNotMatch(log(), /rejected connection/);
+      assert.match(await check(), /^1 /);
+    });
 
   it('--listen-client-http-urls -> healthy; unhealthy once the process hangs', async (t) => {
     const urls = { ETCD_LISTEN_CLIENT_HTTP_URLS: await freeUrl() };
