@@ -18,7 +18,7 @@ import { ProgressLine } from './commands/progress.ts';
 import type { OfflinePorts } from './offline/ports.ts';
 
 type UtilityHost = Pick<CommandHost, 'print' | 'printError' | 'hasTerminal'> &
-  Partial<Pick<CommandHost, 'environment' | 'isOutputClosed'>>;
+  Partial<Pick<CommandHost, 'environment' | 'isOutputClosed' | 'stopSignal'>>;
 
 const SUCCESS: Ending = { code: 0 };
 
@@ -124,6 +124,7 @@ async function run(
         if (host.isOutputClosed?.() === true && command.mustFinish?.(flags.values) !== true)
           throw new OutputClosed();
       },
+      stopSignal: () => host.stopSignal?.() ?? new Promise(() => undefined),
       describe: (topic) => describe(host, topic),
       printer: () => printerOf(flags.values.text('write-out')),
     });

@@ -41,29 +41,68 @@ export const CLIENT_FLAGS: readonly CommandFlag[] = [
   },
 ];
 
+const CREDENTIALS = ['cacert', 'cert', 'key', 'user', 'password'];
+
+/** The flags of `etcdctl make-mirror` for a second cluster. */
+export const DESTINATION_FLAGS: readonly CommandFlag[] = [
+  ...CREDENTIALS.map(
+    (name): CommandFlag => ({
+      name: `dest-${name}`,
+      type: 'string',
+      about: `As --${name}, for the destination`,
+    }),
+  ),
+  {
+    name: 'dest-insecure-transport',
+    type: 'bool',
+    about: 'If false, use TLS for a destination without a scheme',
+    defaultText: 'true',
+  },
+];
+
 /** Reads {@link CLIENT_FLAGS}. */
-export async function clientOptions({
-  flags,
-  environment,
-  logger,
-}: CommandCall): Promise<Session['options']> {
-  const text = (name: string): string =>
-    (flags.isGiven(name) ? undefined : environment[`ETCDCTL_${name.toUpperCase()}`]) ??
-    flags.text(name);
+export function clientOptions(call: CommandCall): Promise<Session['options']> {
+  // As for etcdctl, this asks for TLS at endpoints without a scheme.
+  const wantsTls = readBoolean(call.environment['ETCDCTL_INSECURE_TRANSPORT'] ?? '') === false;
+  return optionsOf(call, '', settingOf(call, 'endpoints'), wantsTls);
+}
+
+/** Reads {@link DESTINATION_FLAGS}. */
+export function destinationOptions(
+  call: CommandCall,
+  endpoints: string,
+): Promise<Session['options']> {
+  return optionsOf(call, 'dest-', endpoints, !call.flags.isSet('dest-insecure-transport'));
+}
+
+function settingOf({ flags, environment }: CommandCall, name: string): string {
+  const variable = `ETCDCTL_${name.toUpperCase().replace('-', '_')}`;
+  return (flags.isGiven(name) ? undefined : environment[variable]) ?? flags.text(name);
+}
+
+async function optionsOf(
+  call: CommandCall,
+  side: '' | 'dest-',
+  endpoints: string,
+  wantsTls: boolean,
+): Promise<Session['options']> {
+  const { flags, logger } = call;
+  const text = (name: string): string => settingOf(call, side + name);
   const [trustedCaFile, certFile, keyFile] = [text('cacert'), text('cert'), text('key')];
   if ((certFile === '') !== (keyFile === ''))
-    throw new CommandError('--cert and --key must be given together', ExitCode.badArguments);
+    throw new CommandError(
+      `--${side}cert and --${side}key must be given together`,
+      ExitCode.badArguments,
+    );
   const shown = certFile === '' ? undefined : { certFile, keyFile };
   const tls = { shown, trustedCaFile, serverName: '', verifiesServer: true };
-  // As for etcdctl, this asks for TLS at endpoints without a scheme.
-  const wantsTls = readBoolean(environment['ETCDCTL_INSECURE_TRANSPORT'] ?? '') === false;
   for (const name of ['dial-timeout', 'command-timeout'])
     if (flags.ms(name) < 0)
       throw new CommandError(`--${name} must not be negative`, ExitCode.badArguments);
   return {
-    endpoints: splitList(text('endpoints')),
+    endpoints: splitList(endpoints),
     tls: wantsTls || trustedCaFile + certFile !== '' ? await clientDialTls(tls, logger) : undefined,
-    user: userOf(text('user'), text('password')),
+    user: userOf(text('user'), text('password'), side),
     dialTimeoutMs: flags.ms('dial-timeout'),
     timeoutMs: flags.ms('command-timeout'),
   };
@@ -77,13 +116,13 @@ export async function withSession(
   await use(session).finally(() => session.close());
 }
 
-function userOf(name: string, password: string): Session['options']['user'] {
+function userOf(name: string, password: string, side: string): Session['options']['user'] {
   if (name === '') return undefined;
   if (password !== '') return { name, password };
   const colon = name.indexOf(':');
   if (colon < 0)
     throw new CommandError(
-      '--user needs a password: name:password, --password or ETCDCTL_PASSWORD',
+      `--${side}user needs a password: name:password, --${side}password or ETCDCTL_${side === '' ? '' : 'DEST_'}PASSWORD`,
       ExitCode.badArguments,
     );
   return { name: name.slice(0, colon), password: name.slice(colon + 1) };

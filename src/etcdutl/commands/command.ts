@@ -39,6 +39,8 @@ export interface CommandCall {
   readonly ports: OfflinePorts;
   readonly logger: NamedLogger;
   readonly print: (text: string) => void;
+  /** Resolves at the first SIGINT or SIGTERM, which then no longer ends the process. */
+  readonly stopSignal: () => Promise<unknown>;
   /** Prints the usage of the command that these words name. */
   readonly describe: (topic: readonly string[]) => void;
   /** Prints values in the format of `--write-out`. Throws CommandError for an unknown format. */

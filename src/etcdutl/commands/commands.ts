@@ -16,6 +16,7 @@ import { historyCommand } from './history.ts';
 import { limitsCommand } from './limits.ts';
 import { memberReplaceCommand } from './member-replace.ts';
 import { migrateCommand } from './migrate.ts';
+import { mirrorCommand } from './mirror.ts';
 import { FORMATS } from './printer.ts';
 import { rebuildCommand } from './rebuild.ts';
 import { restoreCommand } from './restore.ts';
@@ -98,6 +99,7 @@ export const ROOT: Command = {
     limitsCommand,
     member,
     migrateCommand,
+    mirrorCommand,
     rebuildCommand,
     restoreCommand,
     snapshot,

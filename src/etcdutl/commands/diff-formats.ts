@@ -4,9 +4,14 @@ import type { KeyValue } from '../../pb/index.ts';
 import { leaseText } from '../../server/request-log/audit-log.ts';
 import type { KeyDifference, Side, Totals } from '../diff/compare-sides.ts';
 
+interface Summary extends Totals {
+  /** The members' current revision, if they were read at the file's older one. */
+  readonly newer_revision: number | undefined;
+}
+
 export interface DiffFormat {
   difference(difference: KeyDifference, showsValues: boolean): string;
-  summary(totals: Totals, sides: readonly Side[], outvoted: ReadonlyMap<string, number>): string;
+  summary(totals: Summary, sides: readonly Side[], outvoted: ReadonlyMap<string, number>): string;
 }
 
 function rowText(row: KeyValue | undefined, showsValues: boolean): string {
@@ -19,15 +24,20 @@ function rowText(row: KeyValue | undefined, showsValues: boolean): string {
   ].join(', ');
 }
 
+export function differenceText(
+  { key, what, variants }: KeyDifference,
+  showsValues: boolean,
+): string {
+  const lines = variants.map(({ sides, row, isMajority }) => {
+    const who = sides.map(printableText).join(', ');
+    return `  ${who}${isMajority ? ' (majority)' : ''}: ${rowText(row, showsValues)}\n`;
+  });
+  return `${printableBytes(key)}: different ${what.join(', ')}\n${lines.join('')}`;
+}
+
 const text: DiffFormat = {
-  difference: ({ key, what, variants }, showsValues) => {
-    const lines = variants.map(({ sides, row, isMajority }) => {
-      const who = sides.map(printableText).join(', ');
-      return `  ${who}${isMajority ? ' (majority)' : ''}: ${rowText(row, showsValues)}\n`;
-    });
-    return `${printableBytes(key)}: different ${what.join(', ')}\n${lines.join('')}`;
-  },
-  summary: ({ keys, differing, undecided }, sides, outvoted) => {
+  difference: differenceText,
+  summary: ({ keys, differing, undecided, newer_revision: newer }, sides, outvoted) => {
     const lines = sides.map(({ name, revision }) => {
       const count = outvoted.get(name);
       const verdict = count === undefined ? '' : `, keys that differ from the majority: ${count}`;
@@ -37,7 +47,11 @@ const text: DiffFormat = {
       undecided === 0
         ? ''
         : `Not compared with the file: ${undecided}. They may have changed since its revision, which is compacted.\n`;
-    return `${differing === 0 ? '' : '\n'}${lines.join('')}Keys compared: ${keys}, different: ${differing}\n${unknown}`;
+    const later =
+      newer === undefined
+        ? ''
+        : `The cluster has changed since the file was saved, and is at revision ${newer}. To see those changes, add --current.\n`;
+    return `${differing === 0 ? '' : '\n'}${lines.join('')}Keys compared: ${keys}, different: ${differing}\n${unknown}${later}`;
   },
 };
 

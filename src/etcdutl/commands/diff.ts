@@ -31,6 +31,12 @@ export const diffCommand: Command = {
       type: 'string',
       about: `Compare only the keys with this prefix. ${PREFIX_ESCAPES}`,
     },
+    {
+      name: 'current',
+      type: 'bool',
+      about:
+        "Show what has changed since the file was saved, instead of comparing at the file's revision",
+    },
     { name: 'show-values', type: 'bool', about: 'Print the values that differ' },
     ...CLIENT_FLAGS,
   ],
@@ -46,6 +52,8 @@ export const diffCommand: Command = {
         EXIT.trouble,
         'first run "etcdutl-ts snapshot save FILE --data-dir DIR"',
       );
+    if (path === undefined && call.flags.isSet('current'))
+      throw new CommandError('--current requires a snapshot file', EXIT.trouble);
     const metadata = { [UNVERIFIED_READ]: 'true' };
     using sessions = new MemberSessions({ ...(await clientOptions(call)), metadata });
     const { members, isComplete } = await membersOf(sessions, call);
@@ -102,7 +110,8 @@ async function compare(
   const format = DIFF_FORMATS.get(flags.text('write-out'));
   if (format === undefined)
     throw unsupportedFormat(flags.text('write-out'), [...DIFF_FORMATS.keys()]);
-  const sides = file === undefined ? members : [...members, file];
+  const isFile = !flags.isSet('current');
+  const sides = file === undefined ? members : [...members, { ...file, isFile }];
   if (sides.length < 2)
     throw new CommandError(
       'there is only one member to compare',
@@ -110,7 +119,8 @@ async function compare(
       'add --cluster, more --endpoints, or a snapshot file',
     );
   const waiting = { timeoutMs: flags.ms('command-timeout'), pause: call.ports.pause };
-  await pinRevision(members, { ...waiting, limit: file?.revision ?? Infinity });
+  const limit = (isFile ? file?.revision : undefined) ?? Infinity;
+  const highest = await pinRevision(members, { ...waiting, limit });
   const outvoted = new Map<string, number>();
   const progress = progressLog('comparing', call);
   const totals = await new Comparison(sides, {
@@ -126,7 +136,13 @@ async function compare(
     },
     onProgress: ({ keys }) => progress(keys, 'keys'),
   }).run(prefixOf(call));
-  print(format.summary(totals, sides, outvoted));
+  print(
+    format.summary(
+      { ...totals, newer_revision: highest > limit ? highest : undefined },
+      sides,
+      outvoted,
+    ),
+  );
   if (totals.differing > 0) return EXIT.different;
   return totals.undecided > 0 ? EXIT.trouble : EXIT.same;
 }

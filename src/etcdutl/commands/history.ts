@@ -12,7 +12,7 @@ import type { Session } from '../../server/client/session.ts';
 import { leaseText } from '../../server/request-log/audit-log.ts';
 import { rangeOf } from '../restore/differences.ts';
 import { historyOf } from '../restore/key-history.ts';
-import { type KeyVersion, keyVersions } from '../restore/key-versions.ts';
+import { keyVersions } from '../restore/key-versions.ts';
 import { withRateLimitRetry } from '../restore/rate-limit-retry.ts';
 import { CLIENT_FLAGS, withSession } from './client-flags.ts';
 import { alignedLines, jsonLine, notAskedLines } from './clients-formats.ts';
@@ -21,7 +21,8 @@ import { type HistoryEntry, historyEntries } from './history-entries.ts';
 import { unescapeBytes } from './prefix-flag.ts';
 import { unsupportedFormat } from './printer.ts';
 
-const LIMIT_MAX = 1000;
+/** The most revisions whose authors one request may ask for. */
+export const AUTHORS_MAX = 1000;
 const FORMATS = ['simple', 'table', 'json'];
 
 export const historyCommand: Command = {
@@ -32,7 +33,7 @@ export const historyCommand: Command = {
     {
       name: 'limit',
       type: 'uint32',
-      about: `Maximum number of versions, up to ${LIMIT_MAX}`,
+      about: `Maximum number of versions, up to ${AUTHORS_MAX}`,
       defaultText: '20',
     },
     { name: 'prefix', type: 'bool', about: 'Show all keys that begin with the given key' },
@@ -53,8 +54,8 @@ async function run(call: CommandCall, session: Session): Promise<void> {
     unescapeBytes(name),
   ];
   if (!FORMATS.includes(format)) throw unsupportedFormat(format, FORMATS);
-  if (limit < 1 || limit > LIMIT_MAX)
-    throw new CommandError(`--limit must be 1 to ${LIMIT_MAX}`, ExitCode.badArguments);
+  if (limit < 1 || limit > AUTHORS_MAX)
+    throw new CommandError(`--limit must be 1 to ${AUTHORS_MAX}`, ExitCode.badArguments);
   const isPrefix = flags.isSet('prefix');
   const keys = isPrefix ? rangeOf(key) : { key, rangeEnd: EMPTY_BYTES };
   const { versions, compactRevision } = await keyVersions(keys, limit, {
@@ -63,7 +64,11 @@ async function run(call: CommandCall, session: Session): Promise<void> {
   });
   const needsOlder = compactRevision > 0 && (versions[limit - 1]?.revision ?? 0) <= compactRevision;
   const search = needsOlder ? { ...keys, maxRevision: compactRevision, limit } : undefined;
-  const found = await authorsOf(versions, search, session);
+  const found = await authorsOf(
+    versions.map(({ revision }) => revision),
+    search,
+    session,
+  );
   const { notAsked } = found;
   const entries = historyEntries(versions, found).slice(0, limit);
   if (entries.length === 0) throw noHistory(isPrefix, compactRevision, notAsked);
@@ -127,12 +132,11 @@ function rowOf(entry: HistoryEntry, showsKeys: boolean) {
 }
 
 /** The versions are worth showing even on etcd, or to a user who is not root. */
-async function authorsOf(
-  versions: readonly KeyVersion[],
+export async function authorsOf(
+  revisions: number[],
   keys: KeySearch | undefined,
   session: Session,
 ): Promise<FindAuthorsResponse> {
-  const revisions = versions.map(({ revision }) => revision);
   const name = 'all members';
   try {
     const found = await session.call(ActivityService.methods.FindAuthors, { revisions, keys });

@@ -3,7 +3,7 @@ import { concatBytes } from '../../base/bytes.ts';
 import { utf8Bytes } from '../../base/utf8.ts';
 import type { CommandCall } from './command.ts';
 
-export const PREFIX_ESCAPES = 'As in the report, \\xNN stands for one byte';
+export const PREFIX_ESCAPES = 'As in the output, \\xNN stands for one byte';
 
 export function prefixOf({ flags }: CommandCall): Uint8Array {
   return unescapeBytes(flags.text('prefix'));

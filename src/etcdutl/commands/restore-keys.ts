@@ -69,7 +69,7 @@ export async function restoreKeys(
   call: CommandCall,
   session: Session,
   prefix: Uint8Array,
-  past: AsyncIterable<KeyValue>,
+  { past, pointText }: { readonly past: AsyncIterable<KeyValue>; readonly pointText: string },
 ): Promise<void> {
   const applies = call.flags.isSet('apply');
   const cluster = withRateLimitRetry(session, call.ports.pause);
@@ -82,5 +82,9 @@ export async function restoreKeys(
       'some keys changed while this command ran and were skipped; run it again to overwrite them',
     );
   if (counts.size > 0)
-    call.print(applies ? 'Done.\n' : 'Nothing was written: add --apply to do so.\n');
+    call.print(
+      applies
+        ? `Done. Restored to ${pointText}.\n`
+        : 'Nothing was written: add --apply to do so.\n',
+    );
 }

@@ -1,6 +1,5 @@
 import { randomUUID } from 'node:crypto';
 import { resolve } from 'node:path';
-import { utf8Bytes } from '../../base/utf8.ts';
 import { CommandError, type CommandFlag, ExitCode } from '../../cli/cobra/flag.ts';
 import { shellQuote } from '../../cli/shell-quote.ts';
 import { parseIdentities } from '../../features/backup/encryption.ts';
@@ -8,7 +7,6 @@ import { loadCatalog } from '../../features/backup/manifest.ts';
 import { openStore } from '../../features/backup/stores/open-store.ts';
 import { backupLocation } from '../../member/config/backup-url.ts';
 import { ownHash } from '../../member/runtime/corruption/peer-hashes.ts';
-import type { StateData } from '../../member/runtime/state/state-data.ts';
 import { MvccError } from '../../mvcc/index.ts';
 import type { RestoreOptions } from '../offline/restore-snapshot.ts';
 import { checkDestinationEmpty } from '../offline/write-data-dir.ts';
@@ -27,6 +25,7 @@ import { type RestoredState, writeRestoredMember } from '../restore/restored-mem
 import { DEFAULT_BUMP } from '../restore/revision-bump.ts';
 import { CLIENT_FLAGS, withSession } from './client-flags.ts';
 import { type Command, type CommandCall, exactly } from './command.ts';
+import { PREFIX_ESCAPES, prefixOf } from './prefix-flag.ts';
 import { restoreKeys, WRITE_BACK_FLAGS } from './restore-keys.ts';
 import { targetOf } from './restore-target.ts';
 import { NEW_MEMBER_FLAGS, restoreOptions } from './snapshot-restore.ts';
@@ -84,7 +83,7 @@ export const restoreCommand: Command = {
     {
       name: 'prefix',
       type: 'string',
-      about: 'Restore only the keys with this prefix, into the running cluster at --endpoints',
+      about: `Restore only the keys with this prefix, into the running cluster at --endpoints. ${PREFIX_ESCAPES}`,
     },
     {
       name: 'work-dir',
@@ -245,7 +244,7 @@ async function prepareDestination(
     ports: { files },
     logger,
   } = call;
-  if (flags.isGiven('prefix')) return ({ state }) => restoreIntoCluster(call, state);
+  if (flags.isGiven('prefix')) return (restored) => restoreIntoCluster(call, restored);
   if (!flags.isGiven('data-dir')) return undefined;
   const given = await restoreOptions(call, `${workDir}/moment.db`, bumpOf(call));
   const options = flags.isSet('if-missing') ? withNewIds(given) : given;
@@ -267,12 +266,18 @@ function bumpOf({ flags }: CommandCall): number {
   );
 }
 
-function restoreIntoCluster(call: CommandCall, { store }: StateData): Promise<void> {
-  const prefix = utf8Bytes(call.flags.text('prefix'));
+function restoreIntoCluster(
+  call: CommandCall,
+  { state: { store }, plan, point }: RestoredState,
+): Promise<void> {
+  const prefix = prefixOf(call);
   const past = keysUnder(prefix, 0, async (request) => {
     const found = await store.range(request);
     if (found instanceof MvccError) throw found;
     return found;
   });
-  return withSession(call, (session) => restoreKeys(call, session, prefix, past));
+  const isNewest = plan.target.revision === Infinity && plan.target.atMs === Infinity;
+  const end = isNewest ? ', where the backup ends; it lacks any later write' : '';
+  const pointText = `${restorePointText(point)}${end}`;
+  return withSession(call, (session) => restoreKeys(call, session, prefix, { past, pointText }));
 }

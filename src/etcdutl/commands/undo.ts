@@ -1,6 +1,6 @@
 import { messageOf } from '../../base/error-text.ts';
-import { utf8Bytes } from '../../base/utf8.ts';
 import { CommandError, ExitCode } from '../../cli/cobra/flag.ts';
+import { RpcError } from '../../grpc/index.ts';
 import type { Session } from '../../server/client/session.ts';
 import { historyOf, type ReadHistory } from '../restore/key-history.ts';
 import { type Change, lastChanges } from '../restore/last-changes.ts';
@@ -8,15 +8,19 @@ import { retryRateLimited, withRateLimitRetry } from '../restore/rate-limit-retr
 import { type RevisionRange, Undo } from '../restore/undo.ts';
 import { CLIENT_FLAGS, withSession } from './client-flags.ts';
 import { type Command, type CommandCall, exactly } from './command.ts';
+import { AUTHORS_MAX } from './history.ts';
+import { PREFIX_ESCAPES, unescapeBytes } from './prefix-flag.ts';
 import { type OutcomeCounts, printWriteBack, WRITE_BACK_FLAGS } from './restore-keys.ts';
+import { targetOf } from './restore-target.ts';
 import { undoCommandLine } from './undo-command-line.ts';
+import { changeLines, type PrefixHistory, revisionAt } from './undo-times.ts';
 
 const FROM_BACKUP = 'if you have a continuous backup, use etcdutl-ts restore --prefix';
 
 export const undoCommand: Command = {
   name: 'undo',
   takes: ' <prefix> [flags]',
-  about: 'Revert changes to the keys under a prefix, from the history of a running cluster',
+  about: `Revert changes to the keys under a prefix, from the history of a running cluster. ${PREFIX_ESCAPES}`,
   flags: [
     {
       name: 'to-revision',
@@ -25,10 +29,15 @@ export const undoCommand: Command = {
         'Revision to return the keys to. Without it, the last change under the prefix is reverted',
     },
     {
+      name: 'to-time',
+      type: 'string',
+      about: 'Time to return the keys to, such as 2026-03-01T09:30:00Z or 15m. Needs the audit log',
+    },
+    {
       name: 'from-revision',
       type: 'uint',
       about:
-        'Last revision to revert; keys that changed after it are left alone. Requires --to-revision',
+        'Last revision to revert; keys that changed after it are left alone. Requires --to-revision or --to-time',
     },
     ...WRITE_BACK_FLAGS,
     ...CLIENT_FLAGS,
@@ -41,27 +50,59 @@ export const undoCommand: Command = {
 
 async function runUndo(call: CommandCall, session: Session): Promise<void> {
   const { args, flags, ports } = call;
-  const [lower, from] = [flags.number('to-revision'), flags.number('from-revision')];
-  if (from > 0 && (lower === 0 || lower > from))
-    throw new CommandError(
-      '--from-revision requires a --to-revision that is less than or equal to it',
-      ExitCode.badArguments,
-    );
-  const prefix = utf8Bytes(args[0] ?? '');
+  const [given, from] = [flags.number('to-revision'), flags.number('from-revision')];
+  const { atMs } = targetOf(flags, ports.clock.wallMs());
+  if (atMs === Infinity) checkRange(given, from);
+  const prefix = unescapeBytes(args[0] ?? '');
   const watch = historyOf(session, prefix);
   const readHistory: ReadHistory = (...range) =>
     retryRateLimited(() => watch(...range), ports.pause);
   const undo = new Undo(withRateLimitRetry(session, ports.pause), readHistory, prefix);
   const current = await undo.currentRevision();
+  const history = { session, readHistory, prefix, current };
+  const lower = atMs === Infinity ? given : await revisionAt(atMs, history);
+  checkRange(lower, from);
   try {
-    if (lower > 0) await undoRange(call, undo, { lower, upper: from || current });
-    else await undoLastChange(call, undo, await lastChanges(readHistory, current));
+    if (lower > 0) {
+      const range = { lower, upper: from || current };
+      if (!flags.isSet('apply')) await listChanges(call, history, range);
+      return await undoRange(call, undo, range);
+    }
+    const changes = await lastChanges(readHistory, current);
+    call.print(await changeLines(changes, session));
+    await undoLastChange(call, undo, changes);
   } catch (error) {
     if (!messageOf(error).includes('has been compacted')) throw error;
     throw new CommandError(
       `${lower > 0 ? `revision ${lower}` : 'the target revision'} is compacted; ${FROM_BACKUP}`,
     );
   }
+}
+
+function checkRange(lower: number, from: number): void {
+  if (from > 0 && (lower === 0 || lower > from))
+    throw new CommandError(
+      '--from-revision requires a --to-revision that is less than or equal to it',
+      ExitCode.badArguments,
+    );
+}
+
+async function listChanges(
+  { print }: CommandCall,
+  { session, readHistory, current }: PrefixHistory,
+  { lower, upper }: RevisionRange,
+): Promise<void> {
+  if (lower >= upper || upper > current) return;
+  const readRange: ReadHistory = async (_start, end, visit) => {
+    const compacted = await readHistory(lower + 1, end, (event) => {
+      if (event.revision <= upper) visit(event);
+    });
+    if (compacted === undefined) return undefined;
+    throw new RpcError('OutOfRange', 'the required revision has been compacted');
+  };
+  const changes = await lastChanges(readRange, upper, AUTHORS_MAX);
+  if (changes.length === AUTHORS_MAX) print(`The last ${AUTHORS_MAX} changes:\n`);
+  print(await changeLines(changes, session));
 }
 
 async function undoLastChange(
@@ -75,8 +116,6 @@ async function undoLastChange(
     throw new CommandError(
       `no change under this prefix is left in the key history; ${FROM_BACKUP}`,
     );
-  for (const { revision, puts, deletes } of changes)
-    print(`revision ${revision}: ${puts} written, ${deletes} deleted\n`);
   const range = { lower: last.revision - 1, upper: last.revision };
   const undone = await undo.rangeUndoneBy(changes, flags.isSet('delete-new'));
   if (undone !== undefined) return explainEarlierUndo(call, undo, undone, range);

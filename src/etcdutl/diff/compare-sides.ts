@@ -19,7 +19,8 @@ export interface Side {
   readonly name: string;
   /** The revision at which it is read. */
   readonly revision: Revision;
-  readonly isFile?: true;
+  /** Set for a file whose keys do not count if the members may have changed them since. */
+  readonly isFile?: boolean;
   /** Rejects with RpcError, whose code is OutOfRange if `revision` has been compacted. */
   read(span: KeySpan, limit: number, keysOnly?: boolean): Promise<Page>;
 }
@@ -49,7 +50,10 @@ export interface ComparisonPorts {
   /** Moves all members to their current revision, after a compaction. */
   readonly pinAgain: () => Promise<void>;
   readonly onDifference: (difference: KeyDifference) => void;
-  readonly onProgress: (totals: Totals) => void;
+  /** The next page waits for it. */
+  readonly onProgress: (totals: Totals) => Promise<void> | void;
+  /** What counts as a difference, besides a key's existence. By default everything does. */
+  readonly aspects?: readonly RowAspect[];
 }
 
 const ASPECTS = {
@@ -60,7 +64,9 @@ const ASPECTS = {
     a.createRevision === b.createRevision &&
     a.version === b.version,
 } satisfies Record<string, (a: KeyValue, b: KeyValue) => boolean>;
-export type Aspect = keyof typeof ASPECTS | 'existence';
+type RowAspect = keyof typeof ASPECTS;
+export type Aspect = RowAspect | 'existence';
+const ALL_ASPECTS = Object.keys(ASPECTS) as RowAspect[];
 
 const PAGE_BYTES = 2 * 1024 * 1024;
 const PAGE_KEYS_MAX = 256;
@@ -93,7 +99,7 @@ export class Comparison {
       while (from !== undefined) {
         const span: KeySpan = { start: from, end: fence ?? end };
         from = await this.#despiteCompactions(() => this.#comparePage(span));
-        this.#ports.onProgress(this.totals);
+        await this.#ports.onProgress(this.totals);
       }
       from = fence;
     }
@@ -141,10 +147,11 @@ export class Comparison {
 
   #compareKey(key: Uint8Array, rows: readonly (KeyValue | undefined)[]): void {
     this.totals.keys++;
-    if (rows.every((row) => aspectsOf(row, rows[0]).length === 0)) return;
+    const { aspects } = this.#ports;
+    if (rows.every((row) => aspectsOf(row, rows[0], aspects).length === 0)) return;
     const all = this.#sides.map((side, at) => ({ side, row: rows[at] }));
     // A member at a later revision than the file may have changed or deleted the key since.
-    const fileRevision = this.#sides.find(({ isFile }) => isFile)?.revision ?? Infinity;
+    const fileRevision = this.#sides.find(({ isFile }) => isFile === true)?.revision ?? Infinity;
     const members = all.filter(({ side }) => side.isFile !== true);
     const mayBeNewer = members.some(
       ({ side, row }) =>
@@ -157,7 +164,9 @@ export class Comparison {
     }
     this.totals.differing++;
     const what = new Set(
-      variants.flatMap(({ row }) => variants.flatMap((other) => aspectsOf(row, other.row))),
+      variants.flatMap(({ row }) =>
+        variants.flatMap((other) => aspectsOf(row, other.row, aspects)),
+      ),
     );
     this.#ports.onDifference({ key, what: [...what], variants });
   }
@@ -174,10 +183,14 @@ function afterLast({ rows, more }: Page): Uint8Array | undefined {
   return more && last !== undefined ? keySuccessor(last.key) : undefined;
 }
 
-function aspectsOf(a: KeyValue | undefined, b: KeyValue | undefined): Aspect[] {
+function aspectsOf(
+  a: KeyValue | undefined,
+  b: KeyValue | undefined,
+  aspects: readonly RowAspect[] = ALL_ASPECTS,
+): Aspect[] {
   if (a === b) return [];
   if (a === undefined || b === undefined) return ['existence'];
-  return (Object.keys(ASPECTS) as (keyof typeof ASPECTS)[]).filter((name) => !ASPECTS[name](a, b));
+  return aspects.filter((name) => !ASPECTS[name](a, b));
 }
 
 function variantsOf(all: readonly { side: Side; row: KeyValue | undefined }[]): Variant[] {

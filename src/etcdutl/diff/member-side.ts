@@ -72,12 +72,12 @@ const revisionOf = async (member: MemberSide): Promise<Revision> =>
 /**
  * Sets the revision of each member to the highest that any has, or to `limit` if that is lower. It
  * waits for a member that lags. One that has applied the same entries without reaching that revision
- * lacks a write, and is read at its own. Rejects with DeadlineExceeded after `timeoutMs`.
+ * lacks a write, and is read at its own. Resolves to the highest revision. Rejects with DeadlineExceeded after `timeoutMs`.
  */
 export async function pinRevision(
   members: readonly MemberSide[],
   { limit = Infinity, timeoutMs, pause }: { limit?: Revision; timeoutMs: number; pause: Pause },
-): Promise<void> {
+): Promise<Revision> {
   const revisions = await Promise.all(members.map(revisionOf));
   const highest = Math.max(...revisions);
   const target = Math.min(highest, limit);
@@ -97,4 +97,5 @@ export async function pinRevision(
     throw new RpcError('DeadlineExceeded', text);
   };
   await Promise.all(members.map(reach));
+  return highest;
 }

@@ -22,7 +22,11 @@ export interface Change {
  * `end`; changes made after `end` may be included. A change at the compact revision is omitted,
  * because the state before it cannot be read. Rejects with RpcError.
  */
-export async function lastChanges(readHistory: ReadHistory, end: number): Promise<Change[]> {
+export async function lastChanges(
+  readHistory: ReadHistory,
+  end: number,
+  count: number = CHANGES,
+): Promise<Change[]> {
   for (let start = 1; start <= end;) {
     const changes: Change[] = [];
     const revisions = new Map<string, number>();
@@ -30,7 +34,7 @@ export async function lastChanges(readHistory: ReadHistory, end: number): Promis
       let change = changes.at(-1);
       if (change?.revision !== revision) {
         change = { revision, puts: 0, deletes: 0, previous: new Set() };
-        if (changes.push(change) > CHANGES) changes.shift();
+        if (changes.push(change) > count) changes.shift();
       }
       change[isDelete ? 'deletes' : 'puts']++;
       const name = latin1(key);

@@ -54,16 +54,20 @@ export class Session {
   }
 
   /** Opens a stream with the token of the last call or login. */
-  open(path: string, events: CallEvents): RemoteCall {
+  open(path: string, events: CallEvents, metadata: Record<string, string> = {}): RemoteCall {
     return this.#client.open(
       path,
-      { metadata: this.#metadata ?? {}, timeoutMs: this.options.timeoutMs },
+      { metadata: { ...metadata, ...this.#metadata }, timeoutMs: this.options.timeoutMs },
       events,
     );
   }
 
   close(): void {
     this.#client.close();
+  }
+
+  [Symbol.dispose](): void {
+    this.close();
   }
 
   async #call<Request, Response>(
