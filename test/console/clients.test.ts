@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { rmSync } from 'node:fs';
+import { type ClientRequest, request } from 'node:http';
 import { it } from 'node:test';
 import { ConsoleMember } from '../support/console/console-member.ts';
 import { Visitor } from '../support/console/visitor.ts';
@@ -28,6 +30,7 @@ it('a client is found and closed, a lease names it, and a restart keeps the auth
     await v.open('leases/0000000000001234');
     await v.sees('Renewed by');
     await v.sees('<img src=x>');
+    await v.seesRows('.client-table time', /^now$| ago$/);
     await v.open('clients');
     await v.sees('/watched');
     await v.isAccessible();
@@ -40,5 +43,50 @@ it('a client is found and closed, a lease names it, and a restart keeps the auth
     await v.confirm('Close connection');
     await assert.rejects(watch.text());
     await v.seesNo('/watched');
+  });
+});
+
+it('among 236 connections, each has one line, stays in place, and can be searched for', async (t) => {
+  const member = await ConsoleMember.start(t);
+  const watch = async (agent: string, prefix: string): Promise<ClientRequest> => {
+    const url = `http://${member.process.endpoint}/v3/watch`;
+    const sent = request(url, { method: 'POST', agent: false, headers: { 'user-agent': agent } });
+    const range = { key: btoa(`${prefix}/`), range_end: btoa(`${prefix}0`) };
+    t.after(() => sent.destroy());
+    await once(
+      sent.on('error', () => undefined).end(JSON.stringify({ create_request: range })),
+      'response',
+    );
+    return sent;
+  };
+  const first = await watch('app-100', '/jobs');
+  await watch('app-101', `/${'long'.repeat(25)}`);
+  await Promise.all(Array.from({ length: 234 }, (_, at) => watch(`app-${102 + at}`, `/app/${at}`)));
+  await Visitor.visit(t, member, async (v) => {
+    const rows = v.page.locator('tbody tr');
+    await v.open('clients');
+    await v.sees('At least 200 rows');
+    await v.type('Search', 'APP-335');
+    await v.seesRows('tbody tr', /app-335.*Prefix \/app\/233\/$/);
+    await v.type('Search', 'app-');
+    await v.choose('Sort by', 'User agent');
+    await v.press('Show more than 200');
+    await rows.nth(235).waitFor();
+    const heights = await rows.evaluateAll((all) => all.map((row) => row.offsetHeight));
+    assert.ok(Math.max(...heights) <= 30, `rows of up to ${Math.max(...heights)} px`);
+
+    const top = 'tbody tr:nth-child(-n+2)';
+    await v.type('Search', '');
+    await v.seesRows(top, /app-100.*Prefix \/jobs\/$/, /app-101/);
+    await rows.nth(1).hover();
+    first.destroy();
+    await watch('app-0', '/new');
+    await v.sees('Prefix /new/');
+    await v.seesRows(top, /app-100.*No longer listed/, /app-101/);
+    await v.press('Sort again');
+    await v.seesRows('tbody tr:first-child', /app-0 /);
+    await v.press(rows.filter({ hasText: 'app-101' }).getByRole('link'));
+    await v.seesRows('dd div', `Prefix /${'long'.repeat(25)}/`);
+    await v.isAccessible();
   });
 });

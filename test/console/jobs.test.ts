@@ -77,7 +77,9 @@ for (const hands of ['mouse', 'keyboard'] as const) {
       await v.sees(/Audit log of m1: .* by checkout from 127\.0\.0\.1:\d+/);
       await v.type('Search keys', 'web/1');
       await v.press(v.role('link', /web\/1/));
-      await v.sees(`lease ${BigInt(lease).toString(16)} was revoked by root via m1`);
+      await v.sees(
+        `lease ${BigInt(lease).toString(16).padStart(16, '0')} was revoked by root via m1`,
+      );
       await v.sees(/Audit log of m1: .* by root from/);
     });
 

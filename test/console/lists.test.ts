@@ -48,11 +48,11 @@ const CASES: Cases = {
   'leases follow a revocation and a new key': async (v, member) => {
     for (const ID of [1n, 2n]) await member.call('LeaseGrant', { ID, TTL: 600 });
     await v.open('leases');
-    await v.seesRows('tbody tr', /^0*2 \S+ 0:10:00$/, /^0*1 \S+ 0:10:00$/);
+    await v.seesRows('tbody tr', /^0{15}2 \S+ 0:10:00$/, /^0{15}1 \S+ 0:10:00$/);
     await member.api('kv/put', { key: '/held', lease: '1' });
     await v.menu(/^More actions/, 'Revoke lease');
     await v.confirm('Revoke lease');
-    await v.seesRows('tbody tr', /^0*1 \S+ 0:10:00 \/held$/);
+    await v.seesRows('tbody tr', /^0{15}1 \S+ 0:10:00 \/held$/);
   },
 
   'the usage report follows a new measurement': async (v, member) => {

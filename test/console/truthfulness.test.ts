@@ -79,7 +79,7 @@ const CASES: Cases = {
   'a lease is found by its decimal ID, and new keys need a new confirmation': async (v, member) => {
     const ID = await grant(member);
     await v.open(`leases/${ID}`);
-    await v.menu(ID.toString(16), 'Revoke lease');
+    await v.menu(ID.toString(16).padStart(16, '0'), 'Revoke lease');
     await v.sees('This deletes 0 keys');
     for (let at = 0; at < 50; at++)
       await member.api('kv/put', { key: `/l/${at}`, lease: String(ID) });

@@ -94,9 +94,14 @@ export function hexDump(bytes: Bytes): string {
   return lines.join('\n');
 }
 
-/** A member or lease ID in hex, as etcdctl prints it. */
+/** A member ID in hex, as etcdctl prints it. */
 export function idText(id: bigint): string {
   return BigInt.asUintN(64, id).toString(16);
+}
+
+/** A lease ID in hex, with leading zeros, as etcdctl prints it. */
+export function leaseText(id: bigint): string {
+  return idText(id).padStart(16, '0');
 }
 
 /** The lease IDs that `text` may mean: etcdctl prints them in hex, and in JSON as decimals. */

@@ -1,7 +1,7 @@
 /** Reads and describes the permissions of roles. */
 import { call } from '../../api/calls.ts';
 import type { Answered } from '../../api/wire.ts';
-import { below, holds } from '../../bytes/ranges.ts';
+import { type ByteRange, below, holds } from '../../bytes/ranges.ts';
 import { type Bytes, shown } from '../../bytes/text.ts';
 import { t } from '../../texts/texts.ts';
 
@@ -26,7 +26,7 @@ export function narrowedBy(
   );
 }
 
-export function rangeInWords({ key, rangeEnd }: Permission): string {
+export function rangeInWords({ key, rangeEnd }: ByteRange): string {
   if (rangeEnd === '') return t.ranges.one(shown(key));
   if (rangeEnd === '\0') return key <= '\0' ? t.allKeys : t.ranges.from(shown(key));
   return rangeEnd === below(key).rangeEnd

@@ -1,183 +1,121 @@
 /** The connections of all members, with their calls, watches and leases. */
-import { Unplug } from 'lucide';
-import { useState } from 'preact/hooks';
+import { ArrowDownWideNarrow } from 'lucide';
+import { useMemo, useState } from 'preact/hooks';
 import { call } from '../../api/calls.ts';
-import { etcdutl } from '../../api/commands.ts';
-import { mayAdminister } from '../../api/session.ts';
 import { useLoad } from '../../api/use-load.ts';
-import type { Answered } from '../../api/wire.ts';
-import { idText, shown, visible } from '../../bytes/text.ts';
 import { href, route } from '../../frame/route.ts';
-import { Choice, Table } from '../../parts/controls.tsx';
-import { ask } from '../../parts/dialog.tsx';
-import { Menu } from '../../parts/menu.tsx';
+import { Button, Choice, Field } from '../../parts/controls.tsx';
 import { ForRoot, Loaded } from '../../parts/states.tsx';
-import { brief, duration, size } from '../../texts/numbers.ts';
 import { t } from '../../texts/texts.ts';
+import { type Client, inPlace, matches } from './client-rows.ts';
+import { ClientDetails, ClientTable, NotAsked } from './client-table.tsx';
 
-type Listing = Answered<'ListClients'>;
-type Client = Listing['rows'][number];
+const ROWS = 200;
+/** The server has no search, so the page asks for as many rows as that allows, and less often. */
+const SEARCHED_ROWS = 20_000;
+const POLL_MS = { list: 2000, search: 5000 };
 
-function askToClose({ id, address, user, member }: Client): void {
-  ask({
-    title: t.clients.closeTitle(address),
-    action: t.clients.close,
-    isDanger: true,
-    command: etcdutl('clients close', [id]),
-    body: <p>{t.clients.closeMeans(visible(user) || t.anonymous, visible(member))}</p>,
-    run: () => call('CloseClient', { id }),
-  });
+/** Whether the user may be about to press something in a row. */
+function isAimedAt(): boolean {
+  return document.querySelector('.client-table :is(tbody:hover, :popover-open)') !== null;
 }
 
-const Text = ({ of }: { of: string }) =>
-  of === '' ? null : <code class="line">{visible(of)}</code>;
-
-function Details({ client }: { client: Client }) {
-  const { id, watchers, firstWatchers, leases, firstLeases } = client;
-  const hidden = watchers - firstWatchers.length + leases - firstLeases.length;
-  return (
-    <>
-      {firstWatchers.map(({ key, rangeEnd, lag }) => (
-        <span class="line">
-          <code>
-            {rangeEnd === ''
-              ? shown(key)
-              : `${shown(key)} … ${rangeEnd === '\0' ? '' : shown(rangeEnd)}`}
-          </code>{' '}
-          {lag > 0 && <span class="bad-text">{t.clients.lag(lag)}</span>}
-        </span>
-      ))}
-      {firstLeases.map((lease) => (
-        <a class="line" href={href('leases', { item: idText(lease) })}>
-          {t.leaseNamed(idText(lease))}
-        </a>
-      ))}
-      {hidden > 0 &&
-        (id === '' ? (
-          t.andMore(hidden)
-        ) : (
-          <a href={href('clients', { item: id })}>{t.andMore(hidden)}</a>
-        ))}
-    </>
+/** The rows are sorted when the question changes or `sorts` is incremented, and otherwise stay in place. */
+function useClients(query: { sort: string; group: string; search: string; limit: number }) {
+  const { sort, group, search, limit } = query;
+  const [sorts, setSorts] = useState(0);
+  const isSearch = search !== '';
+  const load = useLoad(
+    (stop) => call('ListClients', { sort, group, limit: isSearch ? SEARCHED_ROWS : limit }, stop),
+    [sort, group, isSearch],
+    isSearch ? POLL_MS.search : POLL_MS.list,
   );
+  const listing = load.result?.data;
+  const placed = useMemo(() => ({ rows: [] as Client[] }), [sort, group, search, sorts]);
+  const { rows, found } = useMemo(() => {
+    const hits = listing?.rows.filter((client) => matches(client, search)) ?? [];
+    // A pointer that is left over the table must not make it grow without end.
+    const keepsGone = isAimedAt() && placed.rows.length < 2 * limit;
+    placed.rows = inPlace(placed.rows, hits.slice(0, limit), { group, keepsGone });
+    return { rows: placed.rows, found: hits.length };
+  }, [listing, placed, limit]);
+  return { load, rows, found, sortAgain: () => setSorts(sorts + 1) };
 }
 
-function Row({ client }: { client: Client }) {
-  const { id, openConnections, closedConnections } = client;
-  const { columns } = t.clients;
-  const close = {
-    label: t.clients.close,
-    icon: Unplug,
-    isDanger: true,
-    run: () => askToClose(client),
-  };
-  return (
-    <tr>
-      <th scope="row" class="wraps">
-        <Text of={client.address} />
-        <Text of={client.member} />
-        <small>
-          {id === '' ? (
-            t.clients.connections(openConnections, closedConnections)
-          ) : (
-            <time>{duration(client.ageMs)}</time>
-          )}
-        </small>
-      </th>
-      <td class="wraps" data-label={columns.user}>
-        <Text of={client.user} />
-        <Text of={client.certificate === client.user ? '' : client.certificate} />
-      </td>
-      <td class="wraps" data-label={columns.agent}>
-        <Text of={client.agent} />
-        <Text of={client.protocol} />
-      </td>
-      <td data-label={columns.calls}>
-        <data>{brief(client.callsPerMinute / 60)}</data>
-        <Text of={client.method} />
-      </td>
-      <td data-label={columns.errors}>
-        <data>{brief(client.errorsPerMinute / 60)}</data>
-      </td>
-      <td data-label={columns.bytes}>
-        <data>{size(Math.round(client.bytesPerMinute / 60))}</data>
-      </td>
-      <td class="wraps">
-        <Details client={client} />
-      </td>
-      <td class="end">
-        <Menu subject={client.address} of={id !== '' && mayAdminister() ? [close] : []} />
-      </td>
-    </tr>
-  );
-}
-
-export function ClientTable({
-  listing: { rows, more, notAsked },
-  none,
-}: {
-  listing: Listing;
-  none: string;
-}) {
-  const { address, user, agent, calls, errors, bytes } = t.clients.columns;
-  const heads = [address, user, agent, calls, errors, bytes, t.clients.details, t.actions];
-  return (
-    <>
-      {rows.length === 0 ? (
-        <p>{none}</p>
-      ) : (
-        <Table label={t.pages.clients} heads={heads}>
-          {rows.map((client) => (
-            <Row key={client.id || undefined} client={client} />
-          ))}
-        </Table>
-      )}
-      {more && <p class="quiet">{t.clients.more(rows.length)}</p>}
-      <NotAsked members={notAsked} />
-    </>
-  );
-}
-
-export function NotAsked({ members }: { members: Listing['notAsked'] }) {
-  return members.map(({ name, reason }) => (
-    <p class="box warn">
-      {t.clients.notAsked(visible(name))} <code>{visible(reason)}</code>
-    </p>
-  ));
-}
-
-function Clients() {
-  const { item: id } = route.value;
+function Clients({ isHidden }: { isHidden: boolean }) {
   const [sort, setSort] = useState('calls');
   const [group, setGroup] = useState('');
-  const load = useLoad(
-    (stop) => call('ListClients', { sort, group, id }, stop),
-    [sort, group, id],
-    2000,
-  );
+  const [search, setSearch] = useState('');
+  const [limit, setLimit] = useState(ROWS);
+  const { load, rows, found, sortAgain } = useClients({ sort, group, search, limit });
+  const showMore = (): void => {
+    setLimit(2 * limit);
+    load.reload();
+  };
+  if (isHidden) return null;
   return (
     <>
       <div class="bar">
+        <Field
+          label={t.find}
+          type="search"
+          data-key="/"
+          value={search}
+          onInput={({ currentTarget }) => setSearch(currentTarget.value)}
+        />
+        <Choice
+          label={t.clients.groupBy}
+          value={group}
+          options={t.clients.groups}
+          onChoice={setGroup}
+        />
         <Choice
           label={t.clients.sortBy}
-          name="sort"
           value={sort}
           options={t.clients.columns}
           onChoice={setSort}
         />
-        <Choice
-          label={t.clients.groupBy}
-          name="group"
-          options={t.clients.groups}
-          onChoice={setGroup}
-        />
-        {id !== '' && <a href={href('clients')}>{t.showAll}</a>}
+        <Button icon={ArrowDownWideNarrow} act={sortAgain}>
+          {t.clients.sortAgain}
+        </Button>
       </div>
       <Loaded of={load}>
-        {(listing) => (
+        {({ more, notAsked }) => (
           <section class="box cards">
-            <ClientTable listing={listing} none={t.clients.none} />
-            <p class="quiet">{t.clients.period}</p>
+            {rows.length > 0 && <ClientTable rows={rows} group={group} />}
+            <div class="head">
+              <p class="quiet">
+                {(more ? t.clients.atLeast : t.clients.rows)(found)} {t.clients.period}
+              </p>
+              {(search === '' ? more : found > limit) && (
+                <Button act={showMore}>{t.clients.showMore(limit)}</Button>
+              )}
+            </div>
+            <NotAsked members={notAsked} />
+          </section>
+        )}
+      </Loaded>
+    </>
+  );
+}
+
+function Connection({ id }: { id: string }) {
+  const load = useLoad((stop) => call('ListClients', { id }, stop), [id], POLL_MS.list);
+  return (
+    <>
+      <a href={href('clients')}>{t.showAll}</a>
+      <Loaded of={load}>
+        {({ rows: [client], notAsked }) => (
+          <section class="box cards">
+            {client === undefined ? (
+              <p>{t.clients.notOpen}</p>
+            ) : (
+              <>
+                <ClientTable rows={[client]} />
+                <ClientDetails client={client} />
+              </>
+            )}
+            <NotAsked members={notAsked} />
           </section>
         )}
       </Loaded>
@@ -186,9 +124,12 @@ function Clients() {
 }
 
 export function ClientsPage() {
+  const { item: id } = route.value;
+  // The list stays mounted, so that its search and order are there after a look at one connection.
   return (
     <ForRoot what={t.pages.clients}>
-      <Clients />
+      {id !== '' && <Connection id={id} />}
+      <Clients isHidden={id !== ''} />
     </ForRoot>
   );
 }
@@ -200,7 +141,19 @@ export function Renewers({ lease }: { lease: bigint }) {
     <section class="box cards">
       <h2>{t.clients.renewedBy}</h2>
       <Loaded of={load}>
-        {(listing) => <ClientTable listing={listing} none={t.clients.noRenewer} />}
+        {({ rows, notAsked }) => (
+          <>
+            {rows.length === 0 ? (
+              <p>{t.clients.noRenewer}</p>
+            ) : (
+              <ClientTable
+                rows={rows.toSorted((a, b) => a.member.localeCompare(b.member))}
+                areRenewers
+              />
+            )}
+            <NotAsked members={notAsked} />
+          </>
+        )}
       </Loaded>
     </section>
   );

@@ -4,7 +4,7 @@ import type { Job } from '../../api/calls.ts';
 import { type KeyChange, type StoredKey, unusableLeases } from '../../api/keys.ts';
 import { mayWrite } from '../../api/session.ts';
 import { isKubernetes } from '../../bytes/kubernetes-signature.ts';
-import { type Bytes, idText, shown } from '../../bytes/text.ts';
+import { type Bytes, leaseText, shown } from '../../bytes/text.ts';
 import { Button } from '../../parts/controls.tsx';
 import { Dialog, Form } from '../../parts/dialog.tsx';
 import { Diff } from '../../parts/value-view.tsx';
@@ -52,7 +52,7 @@ export async function checkLeases(
     .map((one) => {
       const obstacle = attaches(one) ? unusable.get(one.lease) : undefined;
       if (obstacle === undefined) return one;
-      const warning = `${one.warning ?? ''} ${t.unusableLease[obstacle](idText(one.lease))}`;
+      const warning = `${one.warning ?? ''} ${t.unusableLease[obstacle](leaseText(one.lease))}`;
       return { ...one, lease: 0n, warning };
     })
     .filter(hasEffect);
@@ -62,11 +62,11 @@ export async function checkLeases(
 export function LeaseEffect({ was, value, lease }: Omit<KeyChange, 'key'>) {
   const held = was?.lease ?? 0n;
   if (value === undefined || (lease === 0n && held === 0n)) return null;
-  if (lease === 0n) return <p>{t.losesLease(idText(held))}</p>;
+  if (lease === 0n) return <p>{t.losesLease(leaseText(held))}</p>;
   return (
     <p>
-      {t.restoresLease(idText(lease))}{' '}
-      {held !== 0n && held !== lease && t.leavesLease(idText(held))}
+      {t.restoresLease(leaseText(lease))}{' '}
+      {held !== 0n && held !== lease && t.leavesLease(leaseText(held))}
     </p>
   );
 }

@@ -3,7 +3,7 @@ import type { Job } from '../../api/calls.ts';
 import type { KeyChange } from '../../api/keys.ts';
 import { nowMs } from '../../api/session.ts';
 import type { Answered } from '../../api/wire.ts';
-import { type Bytes, bytesOf, idText, shown, visible } from '../../bytes/text.ts';
+import { type Bytes, bytesOf, leaseText, shown, visible } from '../../bytes/text.ts';
 import { readable } from '../../bytes/value.ts';
 import { Button, Consent } from '../../parts/controls.tsx';
 import { closeDialog, Dialog, Form } from '../../parts/dialog.tsx';
@@ -110,7 +110,7 @@ export function Conflict(props: ConflictProps) {
         <LeaseEffect {...rebased} />
         {kind === 'deleted' && hasLeaseEnded && (
           <div class="box warn">
-            <p>{t.unusableLease.ended(idText(draft.lease))}</p>
+            <p>{t.unusableLease.ended(leaseText(draft.lease))}</p>
             <Consent label={t.withoutLease} />
           </div>
         )}

@@ -4,7 +4,7 @@ import { useState } from 'preact/hooks';
 import { call } from '../../api/calls.ts';
 import { mayWrite, nowMs, session } from '../../api/session.ts';
 import { useLoad } from '../../api/use-load.ts';
-import { type Bytes, idText, shown, visible } from '../../bytes/text.ts';
+import { type Bytes, leaseText, shown, visible } from '../../bytes/text.ts';
 import { go, href, route } from '../../frame/route.ts';
 import { moved } from '../../frame/shortcuts.ts';
 import { Button, Field, IconButton, submitted } from '../../parts/controls.tsx';
@@ -58,7 +58,7 @@ function authorship({ author, isDelete }: Version, before?: Version): string {
     author.member || '?',
   ];
   if (!author.isLeaseEnd) return (isDelete ? t.deletedBy : t.changedBy)(ageMs, user, member);
-  const lease = before === undefined ? '' : idText(before.lease);
+  const lease = before === undefined ? '' : leaseText(before.lease);
   if (author.isRevocation) return t.leaseRevoked(ageMs, lease, user, member);
   return author.isExpiry ? t.leaseExpired(ageMs, lease) : t.leaseEnded(ageMs, lease, user);
 }
@@ -168,8 +168,8 @@ function Versions({ past: known, ...props }: KeyProps & { past: Past }) {
           <p class="quiet">
             {t.aboutValue(version.value.length, version.revision)}{' '}
             {version.lease !== 0n && (
-              <a href={href('leases', { item: idText(version.lease) })}>
-                {t.leaseNamed(idText(version.lease))}
+              <a href={href('leases', { item: leaseText(version.lease) })}>
+                {t.leaseNamed(leaseText(version.lease))}
               </a>
             )}
           </p>

@@ -5,7 +5,7 @@ import { type KeyChange, unusableLeases } from '../../api/keys.ts';
 import { mayWrite } from '../../api/session.ts';
 import type { Answered } from '../../api/wire.ts';
 import { isKubernetes } from '../../bytes/kubernetes-signature.ts';
-import { type Bytes, idText, shown } from '../../bytes/text.ts';
+import { type Bytes, leaseText, shown } from '../../bytes/text.ts';
 import { kindOf } from '../../bytes/value.ts';
 import { go, route } from '../../frame/route.ts';
 import type { ActionList } from '../../parts/actions.ts';
@@ -44,7 +44,7 @@ async function askToRestore(key: Bytes, was: KeyChange['was'], version: Version)
         <LeaseEffect was={was} value={value} lease={lease} />
         {lease === 0n && obstacle !== undefined && (
           <div class="box warn">
-            <p>{t.unusableLease[obstacle](idText(version.lease))}</p>
+            <p>{t.unusableLease[obstacle](leaseText(version.lease))}</p>
             <Consent label={t.withoutLease} />
           </div>
         )}

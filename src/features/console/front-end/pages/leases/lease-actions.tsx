@@ -4,7 +4,7 @@ import { call, UserError } from '../../api/calls.ts';
 import { etcdctl } from '../../api/commands.ts';
 import { type KeyChange, readKey } from '../../api/keys.ts';
 import { mayChange } from '../../api/session.ts';
-import { type Bytes, idText, shown, typed } from '../../bytes/text.ts';
+import { type Bytes, leaseText, shown, typed } from '../../bytes/text.ts';
 import { go } from '../../frame/route.ts';
 import type { Action, ActionList } from '../../parts/actions.ts';
 import { Field } from '../../parts/controls.tsx';
@@ -28,7 +28,9 @@ function askToGrant(): void {
       <Field label={t.ttlSeconds} name="ttl" type="number" min={1} defaultValue="60" required />
     ),
     run: async (values) =>
-      go('leases', { item: idText((await call('LeaseGrant', { TTL: Number(values('ttl')) })).ID) }),
+      go('leases', {
+        item: leaseText((await call('LeaseGrant', { TTL: Number(values('ttl')) })).ID),
+      }),
   });
 }
 
@@ -49,7 +51,7 @@ function askToMove(change: KeyChange): void {
 
 function askToAttach(ID: bigint): void {
   ask({
-    title: t.attachTitle(idText(ID)),
+    title: t.attachTitle(leaseText(ID)),
     action: t.attach,
     command: (values) =>
       values('key') === ''
@@ -79,7 +81,7 @@ async function keysOf(ID: bigint, stop?: AbortSignal): Promise<Bytes[]> {
 /** A revocation cannot be guarded like a transaction, so its keys are read again just before it. */
 function askToRevoke(ID: bigint, keys: readonly Bytes[], hasGrown = false): void {
   ask({
-    title: t.revokeTitle(idText(ID)),
+    title: t.revokeTitle(leaseText(ID)),
     action: t.revokeLease,
     isDanger: true,
     word: keys.length > 1 ? String(keys.length) : undefined,
@@ -102,7 +104,7 @@ function askToRevoke(ID: bigint, keys: readonly Bytes[], hasGrown = false): void
 
 async function renew(ID: bigint): Promise<void> {
   const { TTL } = await call('LeaseKeepAlive', { ID });
-  notifyChange(TTL > 0 ? t.renewed(idText(ID)) : t.errors.lease);
+  notifyChange(TTL > 0 ? t.renewed(leaseText(ID)) : t.errors.lease);
 }
 
 export function leaseActions(ID: bigint): ActionList {

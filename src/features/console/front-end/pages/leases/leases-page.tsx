@@ -5,7 +5,7 @@ import { call } from '../../api/calls.ts';
 import { isStale, tickMs } from '../../api/freshness.ts';
 import { hasLeader, mayChange, mayWrite, session } from '../../api/session.ts';
 import { useLoad } from '../../api/use-load.ts';
-import { type Bytes, idText, leasesOf, shown, typed } from '../../bytes/text.ts';
+import { type Bytes, leasesOf, leaseText, shown, typed } from '../../bytes/text.ts';
 import { go, href, route } from '../../frame/route.ts';
 import { Button, Field, submitted, Table } from '../../parts/controls.tsx';
 import { Buttons, Menu } from '../../parts/menu.tsx';
@@ -77,8 +77,8 @@ function Row({ lease, keysShown }: { lease: ShownLease; keysShown: number }) {
   return (
     <tr>
       <th scope="row">
-        <a href={href('leases', { item: idText(ID) })}>
-          <code>{idText(ID)}</code>
+        <a href={href('leases', { item: leaseText(ID) })}>
+          <code>{leaseText(ID)}</code>
         </a>
       </th>
       <td data-label={t.timeLeft}>
@@ -95,7 +95,7 @@ function Row({ lease, keysShown }: { lease: ShownLease; keysShown: number }) {
         {keys !== undefined && keys.length > keysShown && t.andMore(keys.length - keysShown)}
       </td>
       <td class="end">
-        <Menu subject={idText(ID)} of={isOwn ? leaseActions(ID) : []} />
+        <Menu subject={leaseText(ID)} of={isOwn ? leaseActions(ID) : []} />
       </td>
     </tr>
   );

@@ -5,7 +5,7 @@ import { visible } from '../../bytes/text.ts';
 import { Table } from '../../parts/controls.tsx';
 import { brief, count, percent, size } from '../../texts/numbers.ts';
 import { t } from '../../texts/texts.ts';
-import { NotAsked } from '../clients/clients-page.tsx';
+import { NotAsked } from '../clients/client-table.tsx';
 
 type Listing = Answered<'ListLimits'>;
 type Rule = Listing['rows'][number];

@@ -5,7 +5,6 @@ import { etcdctl } from '../../api/commands.ts';
 import { hasLeader, mayReadAllBelow, session } from '../../api/session.ts';
 import { shown, typed } from '../../bytes/text.ts';
 import { go, href, type Place, route } from '../../frame/route.ts';
-import type { ActionList } from '../../parts/actions.ts';
 import { Command } from '../../parts/command.tsx';
 import { Button, Field, submitted } from '../../parts/controls.tsx';
 import { Buttons } from '../../parts/menu.tsx';
@@ -99,28 +98,26 @@ function Watching({ place }: { place: Place }) {
     replay();
     setPaused(false);
   };
-  const actions: ActionList = [
-    feed.lacks(changes) && { label: t.replay, icon: History, run: replayNow },
-    {
-      label: isPaused ? t.resume : t.pause,
-      icon: isPaused ? Play : Pause,
-      shortcut: 'p',
-      run: () => setPaused(!isPaused),
-    },
-  ];
+  const pause = {
+    label: isPaused ? t.resume : t.pause,
+    icon: isPaused ? Play : Pause,
+    shortcut: 'p',
+    run: () => setPaused(!isPaused),
+  };
   return (
     <section class="box">
       <div class="head bar">
         <h2>
           {t.changeCount(feed.seen)} <span class={`tag ${style}`}>{tag}</span>
         </h2>
+        <Buttons of={[feed.lacks(changes) && { label: t.replay, icon: History, run: replayNow }]} />
         <Field
           label={t.filter}
           data-key="/"
           value={filter}
           onInput={({ currentTarget }) => setFilter(currentTarget.value)}
         />
-        <Buttons of={actions} />
+        <Buttons of={[pause]} />
       </div>
       <Announcement feed={feed} />
       <Failure error={error} retry={retry} />

@@ -1,5 +1,6 @@
 /** The page of the clients. */
 import { count } from '../numbers.ts';
+import { some } from './plural.ts';
 
 export const clients = {
   columns: {
@@ -23,12 +24,20 @@ export const clients = {
   sortBy: 'Sort by',
   groupBy: 'Group by',
   details: 'Watches and leases',
-  none: 'No clients.',
+  sortAgain: 'Sort again',
+  rows: (n: number) => `${some(n, 'row')}.`,
+  atLeast: (n: number) => `At least ${some(n, 'row')}.`,
   period:
-    'Rates cover the last minute. Connections that have closed in that time are summed up for each client.',
-  more: (shown: number) => `Only the first ${count(shown)} are shown.`,
-  connections: (open: number, closed: number) => `${count(open)} open, ${count(closed)} closed`,
-  lag: (revisions: number) => `revisions behind: ${count(revisions)}`,
+    'Rates and closed connections cover the last minute. Rows keep their place until you sort again.',
+  showMore: (shown: number) => `Show more than ${count(shown)}`,
+  gone: 'No longer listed',
+  notOpen: 'This connection is no longer open.',
+  lastRenewal: 'Last renewal',
+  connections: (open: number, closed: number) =>
+    [open > 0 && `${count(open)} open`, closed > 0 && `${count(closed)} closed`]
+      .filter(Boolean)
+      .join(', '),
+  lag: (revisions: number) => `${count(revisions)} behind`,
   notAsked: (member: string) => `${member} was not asked:`,
   close: 'Close connection',
   closeTitle: (address: string) => `Close the connection from ${address}?`,

@@ -24,10 +24,18 @@ export const clients: Texts['clients'] = {
   sortBy: '排序方式',
   groupBy: '分组方式',
   details: '监听与租约',
-  none: '没有客户端。',
-  period: '速率按最近一分钟计算。在此期间关闭的连接按客户端汇总。',
-  more: (shown) => `仅显示前 ${count(shown)} 项。`,
-  connections: (open, closed) => `${count(open)} 个打开，${count(closed)} 个已关闭`,
+  sortAgain: '重新排序',
+  rows: (n) => `共 ${count(n)} 行。`,
+  atLeast: (n) => `至少 ${count(n)} 行。`,
+  period: '速率和已关闭的连接按最近一分钟计算。重新排序之前，各行位置不变。',
+  showMore: (shown) => `显示 ${count(shown)} 行以后的内容`,
+  gone: '已不在列表中',
+  notOpen: '此连接已关闭。',
+  lastRenewal: '上次续约',
+  connections: (open, closed) =>
+    [open > 0 && `${count(open)} 个打开`, closed > 0 && `${count(closed)} 个已关闭`]
+      .filter(Boolean)
+      .join('，'),
   lag: (revisions) => `落后 ${count(revisions)} 个修订版本`,
   notAsked: (member) => `未查询 ${member}：`,
   close: '关闭连接',
