@@ -3,6 +3,13 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { fill, fillPods, jsonApi, stir } from './demo-data.ts';
 import { DemoProcess } from './demo-process.ts';
 
+/** They only report, so that no visitor's experiment is rejected. */
+const LIMITS = `limits:
+  - { name: shop, prefix: /shop/, max-bytes: 5MB, requests-per-second: 50, mode: report }
+  - { name: settings, prefix: /config/, max-keys: 10, mode: report }
+  - { name: pods, prefix: /registry/pods/, max-keys: 14000, mode: report }
+`;
+
 /** `ending` kills the member and removes its data, also while that is still being written. */
 export async function startDemo(consoleUrl: string, ending?: AbortSignal): Promise<DemoProcess> {
   const flags = [
@@ -11,7 +18,7 @@ export async function startDemo(consoleUrl: string, ending?: AbortSignal): Promi
     '--console-label=demo',
     '--auto-compaction-retention=1h',
   ];
-  const member = await DemoProcess.create(flags);
+  const member = await DemoProcess.create(flags, LIMITS);
   ending?.addEventListener('abort', () => void member.dispose());
   const api = jsonApi(`http://${member.endpoint}`);
   const prepare = async (): Promise<string> => {

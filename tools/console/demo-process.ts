@@ -1,7 +1,7 @@
 /** The demo's member as a child process. The npm package ships it, so it imports nothing from `test/`. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -21,20 +21,22 @@ export class DemoProcess {
   #child: ChildProcess | undefined;
   #isDisposed = false;
 
-  /** Chooses the ports and makes a temporary data directory; {@link start} runs the member. */
-  static async create(flags: readonly string[]): Promise<DemoProcess> {
+  /** Chooses the ports and makes a temporary data directory; {@link start} runs the member. `limits` is its limits file. */
+  static async create(flags: readonly string[], limits: string): Promise<DemoProcess> {
     const [client = '', peer = ''] = await freeAddresses(2);
-    return new DemoProcess(client, `http://${peer}`, flags);
+    return new DemoProcess(client, `http://${peer}`, flags, limits);
   }
 
-  private constructor(endpoint: string, peerUrl: string, flags: readonly string[]) {
+  private constructor(endpoint: string, peerUrl: string, flags: readonly string[], limits: string) {
     this.endpoint = endpoint;
+    writeFileSync(join(this.#folder, 'limits.yml'), limits);
     this.#flags = [
       `--data-dir=${join(this.#folder, 'data')}`,
       `--listen-client-urls=http://${endpoint}`,
       `--advertise-client-urls=http://${endpoint}`,
       `--listen-peer-urls=${peerUrl}`,
       `--initial-advertise-peer-urls=${peerUrl}`,
+      `--limits-file=${join(this.#folder, 'limits.yml')}`,
       ...flags,
     ];
   }
