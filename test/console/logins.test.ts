@@ -21,7 +21,7 @@ it('a logout reaches a duplicated tab, a tab that is away, and the pages that Ba
     await v.open('keys//secret');
     await v.logIn('root');
     await v.sees('hunter2');
-    // This page has the password in memory, and stays in the back/forward cache.
+    // This page has the password in memory, which a back/forward cache would bring back.
     await v.page.goto(`${member.url}/NOTICES.txt`);
     await v.open('keys//secret');
     await v.sees('hunter2');

@@ -132,7 +132,7 @@ export function ClientTable({ rows, group = '', areRenewers = false }: TableProp
   const age = group === '' ? columns.age : columns.connections;
   const heads = [address, member, user, agent, method, age, calls, errors, bytes];
   return (
-    <div class="client-table">
+    <div class={group === '' ? 'client-table' : 'client-table grouped'}>
       <Table
         label={t.pages.clients}
         heads={[...heads, areRenewers ? lastRenewal : details, t.actions]}
