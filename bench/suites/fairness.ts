@@ -30,8 +30,8 @@ const { Put, Range } = KVService.methods;
 const OFFENDER_PROGRAM = fileURLToPath(new URL('../fairness/offender.js', import.meta.url));
 const CLIENTS_PER_TEAM = 5;
 const QUIET_PAUSE_MS = 20;
-const TURN_MS = 4000;
-const BURST_MS = 2000;
+/** Of the warm-up, and of an offence's first turn. */
+const ONSET_MS = 4000;
 const VALUE = new Uint8Array(256);
 /** Small, so that the offender can fill it within the run. */
 const BACKEND_QUOTA = `--quota-backend-bytes=${128 * 2 ** 20}`;
@@ -52,14 +52,14 @@ const LIMITS = [
 const OPTIONS = {
   servers: { type: 'string', default: 'etcd,etcd-ts' },
   offences: { type: 'string', default: Object.keys(OFFENCES).join() },
-  rounds: { type: 'string', default: '2' },
-  'skip-bursts': { type: 'boolean', default: false },
+  rounds: { type: 'string', default: '1' },
+  seconds: { type: 'string', default: '30' },
 } as const;
 
 interface Method {
   readonly rounds: number;
-  /** Each turn starts the offender again. With this, only the first turn has the burst that follows. */
-  readonly skipsBursts: boolean;
+  /** Each turn starts the offender again, with a burst that uses up its rates. */
+  readonly turnMs: number;
 }
 
 interface Calls {
@@ -69,9 +69,9 @@ interface Calls {
 }
 
 /** Puts and gets of one key, for one turn. */
-async function work(client: Session, number: number, calls: Calls): Promise<void> {
+async function work(client: Session, number: number, calls: Calls, ms: number): Promise<void> {
   const key = Buffer.from(`/${client.options.user?.name}/${number}`);
-  const endMs = performance.now() + TURN_MS;
+  const endMs = performance.now() + ms;
   for (let isPut = true; performance.now() < endMs; isPut = !isPut) {
     await pause(2 * QUIET_PAUSE_MS * Math.random());
     const sinceMs = performance.now();
@@ -96,18 +96,18 @@ async function onboard(root: Session): Promise<void> {
 }
 
 async function measure({ endpoints, members }: LiveCluster, offence: Offence, method: Method) {
-  const { rounds, skipsBursts } = method;
+  const { rounds, turnMs } = method;
   const clients = QUIET_TEAMS.flatMap((team) =>
     Array.from({ length: CLIENTS_PER_TEAM }, () => clientOf(endpoints, team)),
   );
   const none = (): Calls => ({ delaysMs: [], failed: 0, memberCpuUs: 0 });
-  const turn = async (calls: Calls): Promise<void> => {
+  const turn = async (calls: Calls, ms = turnMs): Promise<void> => {
     const used = startCpuMeter(members.map(({ pid }) => pid));
-    await Promise.all(clients.map((one, at) => work(one, at, calls)));
+    await Promise.all(clients.map((one, at) => work(one, at, calls, ms)));
     for (const us of used().memberUs) calls.memberCpuUs += us;
   };
   const [alone, onset, beside] = [none(), none(), none()];
-  await turn(none());
+  await turn(none(), ONSET_MS);
   for (let round = 0; round <= rounds; round++) {
     if (round > 0) await turn(alone);
     // A real one has machines of its own: here it gets the CPU that is left.
@@ -119,8 +119,7 @@ async function measure({ endpoints, members }: LiveCluster, offence: Offence, me
       },
     );
     await once(offender.stdout, 'data');
-    if (round > 0 && skipsBursts) await pause(BURST_MS);
-    await turn(round === 0 ? onset : beside);
+    await (round === 0 ? turn(onset, ONSET_MS) : turn(beside));
     offender.kill();
     await pause(1000);
   }
@@ -132,7 +131,7 @@ async function measure({ endpoints, members }: LiveCluster, offence: Offence, me
     'p99 beside, ms': p99(beside).toFixed(1),
     ratio: (p99(beside) / p99(alone)).toFixed(2),
     'CPUs alone, beside': [alone, beside]
-      .map(({ memberCpuUs }) => (memberCpuUs / (1000 * rounds * TURN_MS)).toFixed(2))
+      .map(({ memberCpuUs }) => (memberCpuUs / (1000 * rounds * turnMs)).toFixed(2))
       .join(', '),
     'failed calls': alone.failed + onset.failed + beside.failed,
   };
@@ -156,7 +155,7 @@ async function measureServer(server: string, limitsFile: string, offence: Offenc
 export async function run(args: readonly string[]): Promise<void> {
   const values = parseSuiteOptions(args, OPTIONS);
   const offences = chosen(values.offences, Object.keys(OFFENCES) as Offence[]);
-  const method = { rounds: positive(values.rounds), skipsBursts: values['skip-bursts'] };
+  const method = { rounds: positive(values.rounds), turnMs: 1000 * positive(values.seconds) };
   const folder = temporaryFolder();
   const file = `${folder}/limits.yml`;
   writeFileSync(file, JSON.stringify({ limits: LIMITS }));
