@@ -134,7 +134,8 @@ export class Callers {
 
 /** The client certificate's common name. Ignored for a gRPC gateway, which presents its own. */
 export function certifiedName(call: Call): string | undefined {
-  return call.metadata('grpcgateway-accept') === undefined ? call.clientCommonName : undefined;
+  const name = call.clientCommonName;
+  return name !== undefined && call.metadata('grpcgateway-accept') === undefined ? name : undefined;
 }
 
 /** The names by which limits select a caller. */

@@ -32,6 +32,8 @@ export class Limit {
   /** Of the requests whose rejections are being delayed. */
   delayedBytes = 0;
   loggedMs: number = -Infinity;
+  /** The only one of {@link accounts}, for a rule without a `*`. It saves each request a lookup. */
+  #shared: Account | undefined = undefined;
 
   constructor(rule: LimitRule, previous?: Limit) {
     this.rule = rule;
@@ -57,9 +59,11 @@ export class Limit {
   }
 
   accountOf(client: Client): Account {
-    const { accounts } = this;
+    if (this.#shared !== undefined) return this.#shared;
+    const { accounts, rule } = this;
     const account = accounts.getOrInsertComputed(this.accountName(client), this.#newAccount);
     if (accounts.size > ACCOUNTS_MAX) accounts.delete(accounts.keys().next().value ?? '');
+    if (rule.user !== '*' && rule.commonName !== '*') this.#shared = account;
     return account;
   }
 
@@ -106,8 +110,9 @@ export class LimitIndex {
   find(client: Client, key?: Uint8Array): Limit[] {
     const found: Limit[] = [];
     addSelecting(found, this.#general, client);
-    addSelecting(found, this.#byUser.get(client.user), client);
-    addSelecting(found, this.#byCommonName.get(client.commonName), client);
+    if (client.user !== '') addSelecting(found, this.#byUser.get(client.user), client);
+    if (client.commonName !== '')
+      addSelecting(found, this.#byCommonName.get(client.commonName), client);
     if (key !== undefined) addSelecting(found, this.byPrefix.covering(key), client);
     return found;
   }

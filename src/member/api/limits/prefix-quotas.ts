@@ -15,6 +15,8 @@ import { type Excess, type Origin, type Rejections, rejects } from './rejections
 
 /** The most that a row takes beyond its key and value, for revisions below 2^35. */
 const ROW_OVERHEAD_BYTES = 56;
+/** With more room than this, a single put in flight counts as a new key, which saves looking its key up. */
+const AMPLE_KEYS = 10_000;
 
 interface Size {
   bytes: number;
@@ -114,7 +116,10 @@ export class PrefixQuotas implements Proposer {
         const cost = costIn(costs, quota);
         const bytes = ignoreValue ? browser.rowBytes(key) : key.length + value.length;
         cost.bytes += ROW_OVERHEAD_BYTES + bytes;
-        if (quota.limit.rule.max.keys !== undefined && browser.rowBytes(key) === 0) cost.keys++;
+        const { keys: keysMax = Infinity } = quota.limit.rule.max;
+        const room = keysMax - quota.count.keys - quota.inFlight.keys;
+        const isAmple = room === Infinity || (puts.length === 1 && room > AMPLE_KEYS);
+        if (isAmple || browser.rowBytes(key) === 0) cost.keys++;
       }
     }
     return costs;

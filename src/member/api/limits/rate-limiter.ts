@@ -15,7 +15,7 @@ import type { Member } from '../../runtime/member.ts';
 import type { PendingCall } from '../admission-checks.ts';
 import { type Callers, clientOf } from '../callers.ts';
 import { type Account, type Client, type Limit, LimitIndex } from './limit.ts';
-import { type Excess, type Origin, type Rejections, rejects } from './rejections.ts';
+import { type Excess, type Origin, type Rejections } from './rejections.ts';
 import {
   expectedBytes,
   isDeletion,
@@ -95,16 +95,21 @@ export class RateLimiter {
     origin: Origin = client,
   ): boolean {
     if (!this.limitsWrites) return true;
-    const share = { requestBytes, responseBytes: 0, rangeKeys: undefined };
-    const charges = this.#indexes.writes
-      .find(client, key)
-      .map((limit) => ({ limit, account: limit.accountOf(client), share }));
-    if (charges.length === 0) return true;
+    const limits = this.#indexes.writes.find(client, key);
+    if (limits.length === 0) return true;
     const nowMs = this.#nowMs;
-    const excesses = excessesOf(charges, nowMs);
-    if (rejects(excesses)) return false;
-    this.#ports.rejections.judge(excesses, origin);
-    spend(charges, excesses, nowMs);
+    for (const limit of limits)
+      if (limit.isEnforced && isUsedUp(limit.accountOf(client), nowMs)) return false;
+    for (const limit of limits) {
+      const account = limit.accountOf(client);
+      if (limit.isEnforced || !isUsedUp(account, nowMs)) {
+        account.buckets.requests?.spend(nowMs, 1);
+        account.buckets.bytes?.spend(nowMs, requestBytes);
+      } else {
+        const share = { requestBytes, responseBytes: 0, rangeKeys: undefined };
+        this.#ports.rejections.judge(excessesOf([{ limit, account, share }], nowMs), origin);
+      }
+    }
     return true;
   }
 
@@ -273,6 +278,11 @@ function limitsOfKeys({ byPrefix }: LimitIndex, keys: readonly Keys[], client: C
     for (const limit of overlapping) if (limit.selects(client)) limits.push(limit);
   }
   return keys.length > 1 ? [...new Set(limits)] : limits;
+}
+
+/** Whether a request without a range has an excess. */
+function isUsedUp({ buckets: { requests, bytes } }: Account, nowMs: number): boolean {
+  return (requests?.waitMs(nowMs) ?? -1) >= 0 || (bytes?.waitMs(nowMs) ?? -1) >= 0;
 }
 
 /** For each rule that is exceeded, its rate with the longest wait. */

@@ -109,6 +109,17 @@ describe('prefix quotas', () => {
     assert.deepEqual(await outcomes(remove('/a/1'), put(sim, '/a/2', '')), [OK, OK]);
   });
 
+  it('LIMIT-I1 a large max-keys is exact, although updates far below it count as new in flight', async () => {
+    const { sim, outcomes, txn } = await withRules('prefix: /a/, max-keys: 10101');
+    const updates = Array.from({ length: 200 }, () => put(sim, '/a/first', 'x'));
+    assert.deepEqual(new Set(await outcomes(...updates)), new Set([OK]));
+    for (let part = 0; part < 101; part++) {
+      const success = Array.from({ length: 100 }, (_, at) => putOp(`/a/${part}/${at}`, ''));
+      assert.deepEqual(await outcomes(txn({ success })), [OK]);
+    }
+    assert.deepEqual(await outcomes(put(sim, '/a/new', ''), put(sim, '/a/first', '')), [FULL, OK]);
+  });
+
   it('a txn costs its larger branch; nested puts, kept values, locks and elections count', async () => {
     const { sim, outcomes, txn } = await withRules('prefix: /a/, max-bytes: 2200');
     await written(sim, '/a/1', KB);
