@@ -8,6 +8,7 @@ const MODULES: Record<
   () => Promise<{ run(args: readonly string[]): Promise<void> | void }>
 > = {
   workloads: () => import('./suites/workloads.ts'),
+  bulk: () => import('./suites/bulk.ts'),
   'connection-threads': () => import('./suites/connection-threads.ts'),
   distance: () => import('./suites/distance.ts'),
   'etcd-tool': () => import('./suites/etcd-tool.ts'),

@@ -1,4 +1,7 @@
-import { cpuUs, threadCpuUs } from './process-metrics.ts';
+import { cpuUs, threadCpuUs, threadRunNs } from './process-metrics.ts';
+
+/** How much `cpuUs` can overstate a difference: user and system time are each rounded to 10 ms. */
+const TICK_ERROR_MS = 20;
 
 /** CPU time in microseconds, used during `seconds`. */
 export interface CpuUsed {
@@ -28,5 +31,16 @@ export function startCpuMeter(pids: readonly number[]): () => CpuUsed {
         .sort((a, b) => b - a),
       loadUs: user + system,
     };
+  };
+}
+
+/** Returns a function that reads one process's CPU time since this call, in ms. */
+export function startProcessMeter(pid: number): () => number {
+  const [threads, totalUs] = [threadRunNs(pid), cpuUs(pid)];
+  return () => {
+    let runNs = 0;
+    for (const [id, ns] of threadRunNs(pid)) runNs += ns - (threads.get(id) ?? 0);
+    // Only the coarse total includes the threads that have exited.
+    return Math.max(runNs / 1e6, (cpuUs(pid) - totalUs) / 1000 - TICK_ERROR_MS);
   };
 }

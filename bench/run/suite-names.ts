@@ -2,6 +2,7 @@ import { BenchError } from '../bench-error.ts';
 
 export const SUITES = [
   'workloads',
+  'bulk',
   'connection-threads',
   'distance',
   'etcd-tool',

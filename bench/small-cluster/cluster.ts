@@ -200,7 +200,7 @@ export class SmallCluster {
   }
 }
 
-async function writeCertificates(files: TlsFiles) {
+export async function writeCertificates(files: TlsFiles) {
   const authority = await Authority.make('etcd-ts-bench');
   const pair = await authority.sign({
     commonName: 'bench',

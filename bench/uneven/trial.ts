@@ -1,10 +1,11 @@
 /** One scenario on one server: its clients, its random numbers, and the CPU time of its steps. */
+
 import { setImmediate as nextTurn, setTimeout as pause } from 'node:timers/promises';
 import { KVService, type MethodDescriptor, PutRequest, RequestOp } from '../../src/pb/index.ts';
 import { Session, type SessionOptions } from '../../src/server/client/session.ts';
 import type { MemberProcess } from '../../test/support/processes.ts';
 import { BenchError } from '../bench-error.ts';
-import { cpuUs, threadRunNs } from '../run/process-metrics.ts';
+import { startProcessMeter } from '../run/cpu-meter.ts';
 import type { Turns } from './turns.ts';
 
 const IN_FLIGHT = 100;
@@ -15,8 +16,6 @@ const SETTLE_MS = 120;
 /** A step has up to this many turns, each with at least `IN_FLIGHT` calls. */
 const TURNS_MAX = 5;
 const PROBE_INTERVAL_MS = 5;
-/** How much `cpuUs` can overstate a difference: user and system time are each rounded to 10 ms. */
-const TICK_ERROR_MS = 20;
 
 export interface Stream<Request> {
   send(request: Partial<Request>): void;
@@ -44,17 +43,6 @@ export async function times(
     while (next < count) await action(next++);
   };
   await Promise.all(Array.from({ length: IN_FLIGHT }, work));
-}
-
-/** Returns a function that reads the CPU time since this call, in ms. */
-function startMeter(pid: number): () => number {
-  const [threads, totalUs] = [threadRunNs(pid), cpuUs(pid)];
-  return () => {
-    let runNs = 0;
-    for (const [id, ns] of threadRunNs(pid)) runNs += ns - (threads.get(id) ?? 0);
-    // Only the coarse total includes the threads that have exited.
-    return Math.max(runNs / 1e6, (cpuUs(pid) - totalUs) / 1000 - TICK_ERROR_MS);
-  };
 }
 
 export class Trial {
@@ -106,7 +94,7 @@ export class Trial {
     let meters: (() => number)[] | undefined;
     for (let from = 0; from < count; from += share) {
       await this.#turns.take(async () => {
-        meters ??= this.#pids.map(startMeter);
+        meters ??= this.#pids.map(startProcessMeter);
         await times(Math.min(share, count - from), (at) => action(from + at));
         if (from + share < count) return;
         await pause(SETTLE_MS);
