@@ -17,6 +17,7 @@ import {
 import { basename, dirname, join, resolve } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { WebSocket } from 'ws';
+import { findNodeLicence } from '../../tools/release/node-licence.ts';
 import { tryRelease } from '../../tools/release/trial.ts';
 import { S3Server, s3SkipReason } from '../support/fakes/s3-server.ts';
 import { networkSkipReason } from '../support/faults/switched-network.ts';
@@ -108,6 +109,14 @@ describe('the release archive', () => {
     const folder = folderFor(t);
     writeFileSync(join(folder, 'etcd'), '#!/bin/sh\necho no addon >&2; exit 1', { mode: 0o755 });
     await assert.rejects(tryRelease(folder, folder), /exited before it served clients\nno addon/);
+  });
+
+  it('is not built without the licence of Node, and the error says where to get it', (t) => {
+    const folder = folderFor(t);
+    const find = (): string => findNodeLicence(join(folder, 'bin/node'), 'v26.1.0');
+    assert.throws(find, /LICENSE from an archive in https:\/\/nodejs.org\/dist\/v26.1.0\/,/);
+    writeFileSync(join(folder, 'LICENSE'), '');
+    assert.equal(find(), join(folder, 'LICENSE'));
   });
 
   it('has the licences of Node, of native libraries, and of bundled packages', () => {

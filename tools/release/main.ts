@@ -2,10 +2,10 @@
  * `npm run release`: writes `etcd-ts-<version>-linux-<arch>.tar.gz` and `SHA256SUMS`. It needs a
  * built `dist/console`. Only `--arm64`, which builds under emulation, downloads anything.
  */
+
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import {
-  existsSync,
   linkSync,
   mkdirSync,
   mkdtempSync,
@@ -22,7 +22,8 @@ import { joinNotices } from '../bundle/notices.ts';
 import { collectAssets } from './assets.ts';
 import { copyDocuments } from './documents.ts';
 import { checkNode, writeExecutable } from './executable.ts';
-import { emulatedArm64, evaluate, NATIVE, type Target } from './target.ts';
+import { findNodeLicence } from './node-licence.ts';
+import { emulatedArm64, evaluate, NATIVE } from './target.ts';
 import { tryRelease } from './trial.ts';
 
 /** Hard links to `etcd`, so that each name also works when it is moved or copied alone. */
@@ -41,7 +42,10 @@ async function release(scratch: string): Promise<void> {
   // The architecture as etcd's releases name it.
   const arch = evaluate(target, 'process.arch').replace('x64', 'amd64');
   const nodeVersion = evaluate(target, 'process.version');
-  const licence = readFileSync(values['node-license'] ?? findNodeLicence(target), 'utf8');
+  const licence = readFileSync(
+    values['node-license'] ?? findNodeLicence(target.node, nodeVersion),
+    'utf8',
+  );
 
   const { version } = JSON.parse(readFileSync('package.json', 'utf8')) as { version: string };
   const name = `etcd-ts-${version}-linux-${arch}`;
@@ -64,15 +68,6 @@ async function release(scratch: string): Promise<void> {
   execFileSync('tar', [...options, '-czf', archive, '-C', scratch, name]);
   writeChecksums(output);
   console.log(`${archive} (Node.js ${nodeVersion})`);
-}
-
-/** Node's licence includes those of the libraries in its binary. */
-function findNodeLicence({ node }: Target): string {
-  const path = ['LICENSE', 'share/doc/nodejs/LICENSE', 'share/doc/nodejs/copyright']
-    .map((name) => resolve(node, '../..', name))
-    .find(existsSync);
-  if (path !== undefined) return path;
-  throw new Error(`found no licence for ${node}; name its file with --node-license`);
 }
 
 /** Of all archives in the directory, so that those of several architectures share one file. */
