@@ -26,7 +26,7 @@ RUN npm run build \
 FROM node:26-trixie-slim
 # Any user may make a data directory in a new volume: `docker run --user 1000`.
 RUN mkdir -m 1777 /var/lib/etcd
-COPY --from=gcr.io/etcd-development/etcd:v3.7.1 /usr/local/bin/etcdctl /usr/local/bin/
+COPY --from=gcr.io/etcd-development/etcd:v3.7.5 /usr/local/bin/etcdctl /usr/local/bin/
 COPY --from=build /image /
 # Compiled code, which also serves on a read-only root. All users share a portable cache.
 ENV NODE_COMPILE_CACHE=/opt/etcd-ts/compile-cache NODE_COMPILE_CACHE_PORTABLE=1

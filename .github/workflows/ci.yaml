@@ -17,10 +17,10 @@ jobs:
       fail-fast: false
       matrix:
         include:
-          - { etcd: v3.7.1, steps: --rest }
-          - { etcd: v3.7.1, steps: --live }
-          - { etcd: v3.6.14, steps: --live }
-          - { etcd: v3.5.30, steps: --live }
+          - { etcd: v3.7.5, steps: --rest }
+          - { etcd: v3.7.5, steps: --live }
+          - { etcd: v3.6.18, steps: --live }
+          - { etcd: v3.5.37, steps: --live }
     steps:
       - uses: actions/checkout@v6
         with:

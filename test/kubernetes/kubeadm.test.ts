@@ -85,7 +85,7 @@ describe("three members from kubeadm's manifests", { skip: skip ?? false }, () =
       await type(node, block('cp /root/etcd-ts.yaml'));
       await restart(node, 'etcd-ts');
     }
-    assert.match(await type(first(), block('endpoint status')), /3\.7\.1/);
+    assert.match(await type(first(), block('endpoint status')), /3\.7\.5/);
     await assertTrial();
     await verify(t);
   });
@@ -129,7 +129,7 @@ describe("three members from kubeadm's manifests", { skip: skip ?? false }, () =
     await copy(node.path(DATA_DIR), backup);
 
     await type(node, `image=\${image%0}1\n${block('crictl pull')}`);
-    assert.match(node.manifest, /etcd:3\.7\.1-1/);
+    assert.match(node.manifest, /etcd:3\.7\.5-1/);
     await restart(node, 'etcd-ts');
 
     await copy(backup, node.path(DATA_DIR));

@@ -112,7 +112,7 @@ export const KNOWN_GRPC: readonly KnownGrpcDifference[] = [
     step: /^Maintenance\/Status /,
     at: 'version',
     etcd: /^3\.[56]\.\d+$/,
-    ours: '3.7.1',
+    ours: '3.7.5',
   },
   {
     why: 'another patch release',
@@ -120,7 +120,7 @@ export const KNOWN_GRPC: readonly KnownGrpcDifference[] = [
     step: /^Maintenance\/Status /,
     at: 'version',
     etcd: /^3\.7\.\d+$/,
-    ours: '3.7.1',
+    ours: '3.7.5',
     dependsOnPatch: true,
   },
   {

@@ -30,7 +30,7 @@ const DIFFERENT_IN_35: readonly KnownDifference[] = [
     why: 'the version',
     line: /version/,
     etcd: /^0\netcdutl version: 3\.5\.\d+\nAPI version: 3\.5\n$/,
-    ours: /^0\netcdutl version: 3\.7\.1\nAPI version: 3\.7\n$/,
+    ours: /^0\netcdutl version: 3\.7\.5\nAPI version: 3\.7\n$/,
   },
   {
     why: 'the commands of 3.5 are not those of 3.6, nor those that we have beside them',
@@ -87,7 +87,7 @@ const DIFFERENT_IN_36: readonly KnownDifference[] = [
     why: 'the version',
     line: /version/,
     etcd: /^0\netcdutl version: 3\.6\.\d+\nAPI version: 3\.6\n$/,
-    ours: /^0\netcdutl version: 3\.7\.1\nAPI version: 3\.7\n$/,
+    ours: /^0\netcdutl version: 3\.7\.5\nAPI version: 3\.7\n$/,
   },
   {
     why: '3.6 draws tables with ASCII characters',
@@ -102,7 +102,7 @@ const OURS: readonly KnownDifference[] = [
     why: 'another patch release',
     line: /version/,
     etcd: /^0\netcdutl version: 3\.7\.\d+\nAPI version: 3\.7\n$/,
-    ours: /^0\netcdutl version: 3\.7\.1\nAPI version: 3\.7\n$/,
+    ours: /^0\netcdutl version: 3\.7\.5\nAPI version: 3\.7\n$/,
   },
   {
     why: 'a member that is stopped can be saved, too',

@@ -18,7 +18,7 @@ Flags:
 Global Flags:
 ${GLOBAL}`;
 
-const VERSION = 'etcdutl version: 3.7.1\nAPI version: 3.7\n';
+const VERSION = 'etcdutl version: 3.7.5\nAPI version: 3.7\n';
 
 /** etcdutl has no hints; `hints.test.ts` covers them. */
 function withoutHint(ran: Ran): Ran {

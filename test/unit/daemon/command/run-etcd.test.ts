@@ -70,7 +70,7 @@ describe('run-etcd: without starting a server', () => {
   it('--version prints the etcd version', async () => {
     const { host, out } = fixture(['--version', '--name', 'x']);
     assert.deepEqual(await runEtcd(host, unexpected), { code: 0 });
-    assert.match(out(), /^etcd Version: 3\.7\.1\n/);
+    assert.match(out(), /^etcd Version: 3\.7\.5\n/);
   });
 
   it('--help names every flag, on stdout', async () => {
@@ -199,7 +199,7 @@ describe('run-etcd: with a server', () => {
     await runEtcd({ ...host, argv }, stubServer({}));
     const lines = log();
     const found = Object.assign({}, ...lines) as Record<string, unknown>;
-    assert.equal(found['etcd-version'], '3.7.1');
+    assert.equal(found['etcd-version'], '3.7.5');
     assert.equal(found['go-version'], `node-${process.version}`);
     assert.equal(found['data-dir'], 'm.etcd');
     assert.equal(found['member-initialized'], false);

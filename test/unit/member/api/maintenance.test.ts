@@ -57,7 +57,7 @@ describe('maintenance: status and alarms', () => {
     const { raft } = sim.member;
     assert.deepEqual(
       [found.version, found.storageVersion, found.leader, found.raftTerm, found.errors],
-      ['3.7.1', '3.7.0', sim.member.cluster.localId, 2, []],
+      ['3.7.5', '3.7.0', sim.member.cluster.localId, 2, []],
     );
     assert.deepEqual([found.raftIndex, found.raftAppliedIndex], [raft.lastIndex, raft.lastIndex]);
     assert.deepEqual([found.header?.revision, found.dbSizeQuota], [2, 2 ** 31]);

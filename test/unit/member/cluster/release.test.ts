@@ -19,7 +19,7 @@ describe('version', () => {
 
   it("the --version text has etcd's four lines", () => {
     const lines =
-      /^etcd Version: 3\.7\.1\nGit SHA: etcd-ts-[\d.]+\nGo Version: node-v\d+\.\d+\.\d+\nGo OS\/Arch: \w+\/\w+\n$/;
+      /^etcd Version: 3\.7\.5\nGit SHA: etcd-ts-[\d.]+\nGo Version: node-v\d+\.\d+\.\d+\nGo OS\/Arch: \w+\/\w+\n$/;
     assert.match(buildText(), lines);
   });
 });

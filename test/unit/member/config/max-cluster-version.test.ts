@@ -26,7 +26,7 @@ describe('--max-cluster-version', () => {
 
   it('lowers the version that peers see, but not below that of the cluster', () => {
     const seen = [undefined, '3.5.0', '3.6.0', '3.7.0'].map((at) => peerServerVersion('3.5.0', at));
-    assert.deepEqual(seen, ['3.5.0', '3.5.0', '3.6.0', '3.7.1']);
-    assert.equal(peerServerVersion(undefined, '3.5.0'), '3.7.1');
+    assert.deepEqual(seen, ['3.5.0', '3.5.0', '3.6.0', '3.7.5']);
+    assert.equal(peerServerVersion(undefined, '3.5.0'), '3.7.5');
   });
 });

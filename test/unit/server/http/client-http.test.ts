@@ -128,14 +128,14 @@ describe('http handler', () => {
 
   it('GATEWAY-I2: GET /version -> the server, cluster and storage versions', async () => {
     const { headers, body } = await ask('/version');
-    assert.equal(body, '{"etcdserver":"3.7.1","etcdcluster":"3.7.0","storage":"3.7.0"}');
+    assert.equal(body, '{"etcdserver":"3.7.5","etcdcluster":"3.7.0","storage":"3.7.0"}');
     assert.equal(headers['content-type'], 'application/json');
     Object.assign(state, { clusterVersion: undefined, storageVersion: undefined });
     const early = await ask('/version');
     Object.assign(state, { clusterVersion: '3.7.0', storageVersion: '3.7.0' });
     assert.equal(
       early.body,
-      '{"etcdserver":"3.7.1","etcdcluster":"not_decided","storage":"unknown"}',
+      '{"etcdserver":"3.7.5","etcdcluster":"not_decided","storage":"unknown"}',
     );
   });
 

@@ -56,7 +56,7 @@ describe('member metrics', () => {
       const page = await scrape();
       const id = sim.member.cluster.localId.toString(16);
       assert.equal(valueOf(page, 'etcd_server_id', { server_id: id }), 1);
-      assert.equal(valueOf(page, 'etcd_server_version', { server_version: '3.7.1' }), 1);
+      assert.equal(valueOf(page, 'etcd_server_version', { server_version: '3.7.5' }), 1);
       assert.equal(valueOf(page, 'etcd_cluster_version', { cluster_version: '3.7' }), 1);
       const feature = { name: 'CompactHashCheck', stage: 'ALPHA' };
       assert.equal(valueOf(page, 'etcd_server_feature_enabled', feature), 1);

@@ -74,7 +74,7 @@ describe('GET /raft/stream (PEER-I4)', () => {
     it(`${situation} -> ${expected[0]} ${expected[1].trim()}`, async () => {
       const [status, text, version] = await dial(path, { ...GOOD, ...headers });
       assert.deepEqual([status, text], expected);
-      assert.equal(version, '3.7.1');
+      assert.equal(version, '3.7.5');
     });
   }
 
