@@ -31,6 +31,8 @@ x-member: &member
 
 x-environment: &environment
   ETCD_INITIAL_CLUSTER: a=http://a:2380,b=http://b:2380,c=http://c:2380
+  # "existing" for a member that replaces a lost one: docs/containers.md.
+  ETCD_INITIAL_CLUSTER_STATE: ${CLUSTER_STATE:-new}
   ETCD_INITIAL_CLUSTER_TOKEN: etcd-ts-compose
   ETCD_LISTEN_CLIENT_URLS: http://0.0.0.0:2379
   ETCD_LISTEN_PEER_URLS: http://0.0.0.0:2380
