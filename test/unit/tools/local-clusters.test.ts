@@ -39,7 +39,8 @@ interface Service {
 }
 
 function services(file: string): Record<string, Service> {
-  return parse(readFileSync(join(ROOT, file), 'utf8'), { merge: true }).services;
+  const withDefaults = readFileSync(join(ROOT, file), 'utf8').replace(/\$\{\w+:-(\w+)\}/g, '$1');
+  return parse(withDefaults, { merge: true }).services;
 }
 
 describe('Compose', () => {
