@@ -90,3 +90,35 @@ it('among 236 connections, each has one line, stays in place, and can be searche
     await v.isAccessible();
   });
 });
+
+it('a search finds any watcher and lease of a client, also in a group', async (t) => {
+  const member = await ConsoleMember.start(t);
+  const stream = async (path: string, messages: readonly object[]): Promise<void> => {
+    const url = `http://${member.process.endpoint}/v3/${path}`;
+    const sent = request(url, { method: 'POST', agent: false }).on('error', () => undefined);
+    t.after(() => sent.destroy());
+    sent.write(messages.map((message) => `${JSON.stringify(message)}\n`).join(''));
+    await once(sent, 'response');
+  };
+  const numbers = [1, 2, 3, 4, 5];
+  for (const name of ['a', 'b', 'c'])
+    await stream(
+      'watch',
+      numbers.map((n) => ({ create_request: { key: btoa(`/${name}/Key${n}`) } })),
+    );
+  const leases = numbers.map((n) => ({ ID: String(0xabcdef0 + n) }));
+  for (const { ID } of leases) await member.call('LeaseGrant', { ID: BigInt(ID), TTL: 600 });
+  await stream('lease/keepalive', leases);
+  await Visitor.visit(t, member, async (v) => {
+    await v.open('clients');
+    await v.type('Search', '/a/key1');
+    await v.seesRows('.holding', /\/a\/Key1 \+4$/);
+    await v.type('Search', '/b/key5');
+    await v.seesRows('.holding', /\/b\/Key5 \+4$/);
+    await v.choose('Group by', 'Host');
+    await v.seesRows('.holding', /\/b\/Key5 \+19$/);
+    await v.choose('Group by', 'Connection');
+    await v.type('Search', '0abcdef5');
+    await v.seesRows('.holding', /0abcdef5 \+4$/);
+  });
+});

@@ -111,5 +111,6 @@ function listingOf({ flags }: CommandCall): ListClientsRequest {
     limit: flags.number('limit'),
     id: flags.text('id'),
     lease: BigInt.asIntN(64, BigInt(`0x0${lease}`)),
+    search: '',
   };
 }

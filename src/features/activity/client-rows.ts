@@ -5,13 +5,12 @@ import { sortInSlices } from '../../base/sliced-sort.ts';
 import type { Steps } from '../../base/steps.ts';
 import { RpcError } from '../../grpc/index.ts';
 import type { ClientRow, ListClientsRequest, ListClientsResponse } from '../../pb/index.ts';
+import { NamedDetails } from './named-details.ts';
 
 const LIMIT_DEFAULT = 100;
 const LIMIT_MAX = 20_000;
 /** The rows, watch streams or leases that one step handles: a few milliseconds. */
-const STEP_ITEMS = 500;
-/** The watchers and leases that a row names; more if the request is for one connection. */
-export const detailsMax = ({ id }: ListClientsRequest): number => (id === '' ? 3 : 1000);
+export const STEP_ITEMS = 500;
 
 const TEXTS = ['member', 'address', 'user', 'certificate', 'agent', 'protocol', 'method'] as const;
 const RATES = ['callsPerMinute', 'errorsPerMinute', 'bytesPerMinute'] as const;
@@ -70,6 +69,7 @@ export function* arranged(
       : yield* merged(
           rows.values().map((row) => ({ ...row, ...labelOf(row), id: '' })),
           (row) => JSON.stringify(labelOf(row)),
+          new NamedDetails(request),
         );
   const text = TEXTS.find((name) => name === request.sort);
   const number = NUMBERS[request.sort] ?? (() => 0);
@@ -95,6 +95,7 @@ function roundRates(row: ClientRow): void {
 export function* merged(
   rows: Iterable<ClientRow>,
   nameOf: (row: ClientRow) => string,
+  details: NamedDetails,
 ): Steps<ClientRow[]> {
   const groups = new Map<string, Group>();
   yield* forEachInSteps(rows, (row) => {
@@ -102,7 +103,7 @@ export function* merged(
     const group = groups.get(name);
     if (group === undefined) return void groups.set(name, { sum: row, calls: undefined });
     group.calls = addCalls(group.calls ?? addCalls(new Map(), group.sum), row);
-    group.sum = sumOf(group.sum, row);
+    group.sum = sumOf(group.sum, row, details);
   });
   const sums: ClientRow[] = [];
   yield* forEachInSteps(groups.values(), ({ sum, calls }) => {
@@ -126,7 +127,7 @@ function addCalls(
   return method === '' ? calls : calls.set(method, (calls.get(method) ?? 0) + callsPerMinute);
 }
 
-function sumOf(a: ClientRow, b: ClientRow): ClientRow {
+function sumOf(a: ClientRow, b: ClientRow, details: NamedDetails): ClientRow {
   const isOneConnection = a.id !== '' && a.id === b.id;
   const common = (name: (typeof TEXTS)[number]): string =>
     a[name] === b[name] || isOneConnection ? a[name] || b[name] : '';
@@ -152,11 +153,9 @@ function sumOf(a: ClientRow, b: ClientRow): ClientRow {
     bytesPerMinute: rate('bytesPerMinute'),
     watchers: a.watchers + b.watchers,
     lag: Math.max(a.lag, b.lag),
-    firstWatchers: [...a.firstWatchers, ...b.firstWatchers]
-      .sort((x, y) => y.lag - x.lag)
-      .slice(0, 3),
+    firstWatchers: details.watchers([...a.firstWatchers, ...b.firstWatchers]),
     leases: a.leases + b.leases,
-    firstLeases: [...a.firstLeases, ...b.firstLeases].slice(0, 3),
+    firstLeases: details.leases([...a.firstLeases, ...b.firstLeases]),
     renewedMs: Math.min(
       ...[a, b].filter(({ leases }) => leases > 0).map(({ renewedMs }) => renewedMs),
       Math.max(a.renewedMs, b.renewedMs),

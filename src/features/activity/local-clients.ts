@@ -6,7 +6,8 @@ import type { LeaseRenewers, Renewer } from '../../member/api/lease-renewers.ts'
 import type { OpenCalls } from '../../member/api/open-calls.ts';
 import type { MemberView } from '../../member/runtime/member-view.ts';
 import { ClientRow, type ListClientsRequest, type ListClientsResponse } from '../../pb/index.ts';
-import { arranged, detailsMax, forEachInSteps, merged } from './client-rows.ts';
+import { arranged, forEachInSteps, merged, STEP_ITEMS } from './client-rows.ts';
+import { NamedDetails } from './named-details.ts';
 
 const KEY_BYTES_MAX = 128;
 
@@ -32,13 +33,15 @@ function* listing(
   request: ListClientsRequest,
   ports: LocalClientsPorts,
 ): Steps<ListClientsResponse> {
+  const details = new NamedDetails(request);
   const rows = yield* merged(
     connections,
     ({ id, address, user, certificate, agent, protocol }) =>
       id || JSON.stringify([address, user, certificate, agent, protocol]),
+    details,
   );
   const open = new Map(rows.map((row) => [row.id, row]));
-  yield* addWatchers(open, detailsMax(request), ports);
+  yield* addWatchers(open, details, ports);
   const renewing = yield* addLeases(rows, request, ports);
   const wanted = (request.lease === 0n ? rows : renewing).filter(({ id }) =>
     [id, ''].includes(request.id),
@@ -47,27 +50,34 @@ function* listing(
   return { ...(yield* arranged(wanted, request)), notAsked: [] };
 }
 
-function addWatchers(
+function* addWatchers(
   open: ReadonlyMap<string, ClientRow>,
-  listedMax: number,
+  details: NamedDetails,
   { calls, member }: LocalClientsPorts,
 ): Steps {
-  return forEachInSteps(calls.watches, ([{ connection }, watch]) => {
+  let sinceYield = 0;
+  for (const [{ connection }, watch] of calls.watches) {
     const row = connection === undefined ? undefined : open.get(connection);
-    if (row === undefined) return;
+    if (row === undefined) continue;
     row.watchers += watch.watchers;
-    const listed = watch
-      .list(listedMax, member.store.currentRevision)
-      .map(({ key, rangeEnd, lag }) => ({
-        key: key.slice(0, KEY_BYTES_MAX),
-        rangeEnd: rangeEnd.slice(0, KEY_BYTES_MAX),
-        lag,
-      }));
-    row.firstWatchers = [...row.firstWatchers, ...listed]
-      .sort((a, b) => b.lag - a.lag)
-      .slice(0, listedMax);
-    row.lag = row.firstWatchers[0]?.lag ?? 0;
-  });
+    const all = watch.list(details.isSearch ? Infinity : details.max, member.store.currentRevision);
+    row.lag = Math.max(row.lag, all[0]?.lag ?? 0);
+    for (let at = 0; at < all.length; at += STEP_ITEMS) {
+      const batch = all.slice(at, at + STEP_ITEMS);
+      const listed = batch
+        .filter((one, offset) => at + offset < details.max || details.findsWatcher(one))
+        .map(({ key, rangeEnd, lag }) => ({
+          key: key.slice(0, KEY_BYTES_MAX),
+          rangeEnd: rangeEnd.slice(0, KEY_BYTES_MAX),
+          lag,
+        }));
+      row.firstWatchers = details.watchers([...row.firstWatchers, ...listed]);
+      sinceYield += batch.length;
+      if (sinceYield < STEP_ITEMS) continue;
+      sinceYield = 0;
+      yield;
+    }
+  }
 }
 
 /** Returns the rows that have renewed a lease. A client that has long been gone gets a new one. */
@@ -88,6 +98,7 @@ function* addLeases(
     rows.push(row);
     return row;
   };
+  const details = new NamedDetails(request);
   const nowMs = member.clock.monotonicMs();
   yield* forEachInSteps(renewers.all, ([id, renewer]) => {
     if (request.lease !== 0n && id !== request.lease) return;
@@ -97,7 +108,8 @@ function* addLeases(
     if (isOutdated && request.lease === 0n) return;
     const row = rowOf(renewer);
     row.renewedMs = row.leases++ === 0 ? agoMs : Math.min(row.renewedMs, agoMs);
-    if (row.firstLeases.length < detailsMax(request)) row.firstLeases.push(id);
+    if (details.findsLease(id)) row.firstLeases = details.leases([...row.firstLeases, id]);
+    else if (row.firstLeases.length < details.max) row.firstLeases.push(id);
   });
   return rows.filter(({ leases }) => leases > 0);
 }

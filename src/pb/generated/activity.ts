@@ -19,6 +19,11 @@ export interface ListClientsRequest {
   id: string;
   /** Only the clients that have last renewed this lease, at each member. */
   lease: bigint;
+  /**
+   * Each row names first the watchers and leases whose key or ID in hex contains these words,
+   * ignoring case. It leaves out no row. Release 0.12 ignores this field.
+   */
+  search: string;
 }
 
 export const ListClientsRequest: MessageCodec<ListClientsRequest> = {
@@ -29,8 +34,9 @@ export const ListClientsRequest: MessageCodec<ListClientsRequest> = {
     { protoName: 'limit', name: 'limit', number: 3, kind: 'uint32', presence: 'implicit' },
     { protoName: 'id', name: 'id', number: 4, kind: 'string', presence: 'implicit' },
     { protoName: 'lease', name: 'lease', number: 5, kind: 'int64', presence: 'implicit' },
+    { protoName: 'search', name: 'search', number: 6, kind: 'string', presence: 'implicit' },
   ],
-  create: (given = {}) => ({ sort: given.sort ?? '', group: given.group ?? '', limit: given.limit ?? 0, id: given.id ?? '', lease: given.lease ?? 0n }),
+  create: (given = {}) => ({ sort: given.sort ?? '', group: given.group ?? '', limit: given.limit ?? 0, id: given.id ?? '', lease: given.lease ?? 0n, search: given.search ?? '' }),
   decode: (bytes) => ListClientsRequest.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newListClientsRequest();
@@ -46,10 +52,10 @@ export const ListClientsRequest: MessageCodec<ListClientsRequest> = {
 };
 
 export function newListClientsRequest(): ListClientsRequest {
-  return { sort: '', group: '', limit: 0, id: '', lease: 0n };
+  return { sort: '', group: '', limit: 0, id: '', lease: 0n, search: '' };
 }
 
-const ListClientsRequest_NUMBERS: readonly number[] = [1, 2, 3, 4, 5];
+const ListClientsRequest_NUMBERS: readonly number[] = [1, 2, 3, 4, 5, 6];
 
 export function mergeListClientsRequest(m: ListClientsRequest, r: Reader): void {
   while (!r.done) {
@@ -75,6 +81,10 @@ export function mergeListClientsRequest(m: ListClientsRequest, r: Reader): void 
         m.lease = r.int64();
         break;
       }
+      case 50: {
+        m.search = r.string();
+        break;
+      }
       default:
         r.skipUnknown(tag, ListClientsRequest_NUMBERS);
     }
@@ -82,6 +92,10 @@ export function mergeListClientsRequest(m: ListClientsRequest, r: Reader): void 
 }
 
 export function writeListClientsRequest(m: ListClientsRequest, w: Writer): void {
+  if (m.search !== '') {
+    w.string(m.search);
+    w.tag(50);
+  }
   if (m.lease !== 0n) {
     w.int64(m.lease);
     w.tag(40);

@@ -1,6 +1,6 @@
 /** The connections of all members, with their calls, watches and leases. */
 import { ArrowDownWideNarrow } from 'lucide';
-import { useMemo, useState } from 'preact/hooks';
+import { useEffect, useMemo, useState } from 'preact/hooks';
 import { call } from '../../api/calls.ts';
 import { useLoad } from '../../api/use-load.ts';
 import { href, route } from '../../frame/route.ts';
@@ -11,9 +11,10 @@ import { type Client, inPlace, matches } from './client-rows.ts';
 import { ClientDetails, ClientTable, NotAsked } from './client-table.tsx';
 
 const ROWS = 200;
-/** The server has no search, so the page asks for as many rows as that allows, and less often. */
+/** The page selects the rows that match, so it asks for as many as the server allows, and less often. */
 const SEARCHED_ROWS = 20_000;
 const POLL_MS = { list: 2000, search: 5000 };
+const TYPING_MS = 300;
 
 /** Whether the user may be about to press something in a row. */
 function isAimedAt(): boolean {
@@ -26,10 +27,21 @@ function useClients(query: { sort: string; group: string; search: string; limit:
   const [sorts, setSorts] = useState(0);
   const isSearch = search !== '';
   const load = useLoad(
-    (stop) => call('ListClients', { sort, group, limit: isSearch ? SEARCHED_ROWS : limit }, stop),
+    async (stop) => {
+      if (isSearch) await new Promise((resolve) => setTimeout(resolve, TYPING_MS));
+      return call(
+        'ListClients',
+        { sort, group, search, limit: isSearch ? SEARCHED_ROWS : limit },
+        stop,
+      );
+    },
     [sort, group, isSearch],
     isSearch ? POLL_MS.search : POLL_MS.list,
   );
+  // The members choose by the search which watchers and leases a row names. Meanwhile, the last listing is searched.
+  useEffect(() => {
+    if (isSearch) load.reload();
+  }, [search]);
   const listing = load.result?.data;
   const placed = useMemo(() => ({ rows: [] as Client[] }), [sort, group, search, sorts]);
   const { rows, found } = useMemo(() => {
