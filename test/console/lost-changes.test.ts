@@ -107,6 +107,29 @@ const CASES: Cases = {
     await v.sees('Reverted /first/100000 and 127 other keys');
     assert.equal(await countOf(member, '/first/'), 0);
   },
+
+  "the undo of a transaction in doubt leaves another client's writes alone": async (v, member) => {
+    const importInDoubt = async (prefix: string, isApplied: boolean): Promise<void> => {
+      await preview(v, prefix, 3);
+      await v.role('button', /^Apply/).waitFor();
+      await v.page.route(/kv\/txn/, async (route) => {
+        if (isApplied) await route.fetch();
+        await route.abort();
+      });
+      await v.confirm(/^Apply/);
+      await v.page.unrouteAll();
+      await member.api('kv/put', { key: `${prefix}100001`, value: 'a value' });
+    };
+    await importInDoubt('/lost/', false);
+    await v.press('Undo');
+    await v.sees(/nothing to undo/i);
+    assert.equal(await member.stored('/lost/100001'), 'a value');
+    await importInDoubt('/applied/', true);
+    await member.api('kv/deleterange', { key: '/applied/100000' });
+    await v.press('Undo');
+    await v.sees(/^Reverted \/applied\/100002/);
+    assert.equal(await member.stored('/applied/100001'), 'a value');
+  },
 };
 
 it('the console loses no change', async (t) => {

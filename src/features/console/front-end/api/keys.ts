@@ -42,10 +42,11 @@ async function forEachInParallel<T>(
 export async function readKeys(
   keys: readonly { key: Bytes }[],
   { stop, onProgress }: Job = {},
+  revision = 0,
 ): Promise<StoredKey[]> {
   const readable = partsOf('', session().readable);
   const ranges = keys
-    .map(({ key }) => ({ key }))
+    .map(({ key }) => ({ key, revision }))
     .filter(({ key }) => readable.some((range) => holds(range, key)));
   const held = new Held();
   let done = 0;

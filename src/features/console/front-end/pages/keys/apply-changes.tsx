@@ -78,10 +78,32 @@ async function rebased(changes: readonly KeyChange[], job?: Job): Promise<Planne
   return changesFor(wanted, present);
 }
 
-/** The undo of those `changes` that turn out to have been applied, although no response said so. */
+/** Whether all of `puts` were written at `revision`. Once that is compacted, nothing says otherwise. */
+async function wereWrittenAt(puts: readonly KeyChange[], revision: number): Promise<boolean> {
+  try {
+    const rows = await readKeys(puts, {}, revision);
+    return rows.filter(({ modRevision }) => modRevision === revision).length === puts.length;
+  } catch (error) {
+    if ((error as Error).message.includes('compacted')) return true;
+    throw error;
+  }
+}
+
+/**
+ * The undo of a transaction, if it turns out to have been applied although no response said so. One key
+ * with the wanted value does not prove that, since another client may have made the same change.
+ */
 async function appliedOf(changes: readonly KeyChange[]): Promise<KeyChange[]> {
   const present = byKey(await readKeys(changes));
+  const revisionOf = ({ key }: KeyChange): number => present.get(key)?.modRevision ?? Infinity;
+  if (changes.some((one) => one.was?.modRevision === revisionOf(one))) return [];
+  const puts = changes.filter(({ value }) => value !== undefined);
+  // The transaction's guards make it the first write to each of its keys.
+  const revision = Math.min(...puts.map(revisionOf));
+  if (puts.length > 0 && (revision === Infinity || !(await wereWrittenAt(puts, revision))))
+    return [];
   return changes
+    .filter((one) => one.value === undefined || revisionOf(one) === revision)
     .filter((one) => !hasEffect({ ...one, was: present.get(one.key) }))
     .map(({ key, was }) => ({
       key,
