@@ -34,6 +34,17 @@ const CASES: Cases = {
     await v.sees('0 events');
   },
 
+  'a file that an upgrade has renamed -> the page says to reload it': async (v) => {
+    await v.open('keys');
+    await v.role('button', 'New key').waitFor();
+    await v.page.route(/\/(import-dialog|en)-\w+\.js$/, (route) => route.fulfill({ status: 404 }));
+    await v.menu('All keys', 'Import');
+    await v.sees('after an upgrade. Reload the page');
+    await v.page.reload();
+    await v.sees('The console did not load');
+    await v.page.unrouteAll();
+  },
+
   'a watch from a future revision says that it waits': async (v, member) => {
     const { revision } = await member.call('Session', {});
     await v.open(`live/@r${revision + 2}`);

@@ -7,4 +7,8 @@ import { speak } from './texts/texts.ts';
 
 addEventListener('keydown', onShortcut);
 startSessionPolling();
-void speak(settings.value.language).then(() => render(<App />, document.body));
+speak(settings.value.language).then(
+  () => render(<App />, document.body),
+  // No texts are available in any language.
+  () => render(<p role="alert">The console did not load. Reload the page.</p>, document.body),
+);

@@ -28,6 +28,8 @@ const MEANINGS = [
 function explain(error: Error): string {
   if (error instanceof UserError) return error.message;
   if (error.name === 'AbortError') return t.errors.stopped;
+  // Each browser words a failed `import()` differently. An upgrade renames the files.
+  if (/imported module|module script/.test(error.message)) return t.errors.missingFile;
   if (!(error instanceof CallError)) return t.errors.other;
   if (error.message.includes('permission denied')) return t.denied(session().user, session().roles);
   const meaning = error.isUnreachable

@@ -133,6 +133,8 @@ export const general = {
     kubernetes: 'Kubernetes objects are read-only in the console. Use kubectl to change them.',
     stopped: 'Loading was cancelled.',
     unreachable: 'The member is not responding.',
+    missingFile:
+      'A part of the console did not load, as happens after an upgrade. Reload the page.',
     other: 'The request failed.',
   },
   outcomeUnknown: 'The change may or may not have been applied: check before you retry.',

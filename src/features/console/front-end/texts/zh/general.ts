@@ -127,6 +127,7 @@ export const general: typeof english = {
     kubernetes: 'Kubernetes 对象在控制台中是只读的，请使用 kubectl 修改。',
     stopped: '已取消加载。',
     unreachable: '成员没有响应。',
+    missingFile: '控制台的一部分未能加载，升级后会出现这种情况。请刷新页面。',
     other: '请求失败。',
   },
   outcomeUnknown: '更改可能已生效，也可能未生效，请先确认再重试。',
