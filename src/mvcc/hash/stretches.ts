@@ -127,7 +127,10 @@ export class Stretches {
 
   /** Of all rows so far. */
   sum(): RowsSum {
-    return { crc: this.checksum(), bytes: this.#stretches.reduce((sum, one) => sum + one.bytes, 0) };
+    return {
+      crc: this.checksum(),
+      bytes: this.#stretches.reduce((sum, one) => sum + one.bytes, 0),
+    };
   }
 
   /** The sums of the {@link intactRuns}. Unlike those, they stay valid during the next compaction. */
