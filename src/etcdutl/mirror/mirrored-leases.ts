@@ -18,6 +18,8 @@ interface MirroredLease {
   dueMs: number;
   /** Only a lease that this process has granted is revoked; any other is left to expire. */
   readonly isOwn: boolean;
+  /** A revision by which the source had ended it. */
+  endedBy?: Revision | undefined;
 }
 
 export class MirroredLeases {
@@ -51,15 +53,19 @@ export class MirroredLeases {
     return inGroups(due, ([ID, lease]) => this.#renew(ID, lease));
   }
 
-  /** Drops the leases that the source no longer has. Yields after each lease, for the caller to pace it. */
+  /** Drops the leases that the source no longer has. Yields after each that it has, for the caller to pace it. */
   async *sweep(mirrored: () => Revision): AsyncIterable<void> {
-    for (const [ID, { isOwn }] of this.#leases) {
+    // A copy, so that a round ends even if new leases keep arriving.
+    for (const [ID, lease] of new Map(this.#leases)) {
       const { grantedTTL, header } = await this.#source.call(LeaseTimeToLive, { ID });
-      yield;
-      if (grantedTTL > 0 || mirrored() < (header?.revision ?? 0)) continue;
+      // The first such revision counts: a mirror never reaches the current one of a busy source.
+      lease.endedBy = grantedTTL > 0 ? undefined : (lease.endedBy ?? header?.revision ?? 0);
+      if (lease.endedBy === undefined) yield;
+      if (lease.endedBy === undefined || mirrored() < lease.endedBy) continue;
       const { keys } = await this.#destination.call(LeaseTimeToLive, { ID, keys: true });
+      if (this.#leases.get(ID) !== lease) continue;
       this.#leases.delete(ID);
-      if (isOwn && keys.length === 0)
+      if (lease.isOwn && keys.length === 0)
         await this.#destination.call(LeaseRevoke, { ID }).catch(unlessRpcError(/lease not found/));
     }
   }
