@@ -28,12 +28,11 @@ export function pathsOf(flags: CommandFlagValues): DataDirPaths {
  * Warns if root runs the command on another user's data directory. It does not chown the new files:
  * root cannot do that safely under paths that another user controls.
  */
-export function warnOfOwner(dataDir: string, logger: Logger, walDir?: string): void {
+export function warnOfOwner(dataDir: string, logger: Logger): void {
   const directory = resolve(dataDir, 'member');
   const owner = otherOwner(directory);
   if (owner === undefined) return;
-  const wal = walDir === undefined || walDir.startsWith(`${directory}/`) ? '' : ` ${walDir}`;
   logger.warn(
-    `new files will belong to root; before you start the member, run chown -R ${owner} ${directory}${wal}`,
+    `new files will belong to root; before you start the member, run chown -R ${owner} ${directory}`,
   );
 }

@@ -3,6 +3,8 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { isatty } from 'node:tty';
 import { sleep } from '../../member/runtime/tasks/async-calls.ts';
 import { dnsResolver } from '../../server/platform/dns/dns-resolver.ts';
+import { isMountOrLink } from '../../server/platform/files/data-volumes.ts';
+import { giveToOwner } from '../../server/platform/files/give-to-owner.ts';
 import { linuxFileLocks } from '../../server/platform/files/linux-file-locks.ts';
 import { NodeFileSystem } from '../../server/platform/files/node-file-system.ts';
 import { WalLock } from '../../server/platform/files/wal-lock.ts';
@@ -32,6 +34,8 @@ export function processPorts(): OfflinePorts {
     yieldTurn: () => nextTurn(),
     pause: (ms) => sleep(realScheduler, ms),
     confirm: isatty(0) && isatty(2) ? confirm : undefined,
+    isMountOrLink,
+    giveToOwner,
     sha256InThread,
     names: dnsResolver,
     clock: realClock,

@@ -8,12 +8,14 @@ import { loadConfig, type RunInvocation } from '../../member/config/load-config.
 import { urlTexts } from '../../member/config/member-url.ts';
 import { PeerTls } from '../../server/net/tls/peer-tls.ts';
 import { findDefaultHost } from '../../server/platform/dns/default-host.ts';
+import type { Gift } from '../../server/platform/files/give-to-owner.ts';
 import { SILENT } from '../offline/current-state.ts';
 import type { DataDirPaths } from '../offline/open-data-dir.ts';
 import { askPeers, objectToRebuild, peerText, type Survivor } from '../rebuild/ask-peers.ts';
 import { readStaged } from '../rebuild/new-data.ts';
 import {
   beginStaging,
+  checkMovable,
   decidedReplacement,
   decideReplacement,
   discardStaging,
@@ -22,10 +24,10 @@ import {
   keptName,
   memberPaths,
   type Replacement,
+  stagedGift,
 } from '../rebuild/replace-data.ts';
 import { DEFAULT_BUMP, multipleAbove } from '../restore/revision-bump.ts';
 import type { Command, CommandCall } from './command.ts';
-import { warnOfOwner } from './data-dir-flags.ts';
 import { type RebuildSource, sourceOf } from './rebuild-sources.ts';
 import { POINT_FLAGS } from './restore.ts';
 import { SKIP_HASH_CHECK_FLAG } from './snapshot-restore.ts';
@@ -82,11 +84,22 @@ async function run(call: CommandCall): Promise<void> {
     if (plan !== undefined) print('Finishing the rebuild that was interrupted.\n');
     plan ??= await prepare(call, settings, paths);
     if (plan === undefined) return print('This member is already rebuilt. Start it.\n');
-    warnOfOwner(paths.dataDir, call.logger, paths.wal);
     finishReplacement(paths, plan, files);
+    give(call, paths, { directories: keptDirectories(paths, plan.kept) });
     print(plan.summary);
   } finally {
     unlock?.();
+  }
+}
+
+/** A failure is no reason to stop: a container's root may be unable to do this, and be the member's user. */
+function give({ ports, logger }: CommandCall, { dataDir, member }: DataDirPaths, gift: Gift): void {
+  const model = ports.files.stat(member) === undefined ? dataDir : member;
+  try {
+    ports.giveToOwner?.(model, gift);
+  } catch (error) {
+    const text = `failed to give the new files to the owner of ${model}; if the member runs as that user, chown its data directory and WAL`;
+    logger.warn(text, { error });
   }
 }
 
@@ -140,6 +153,7 @@ async function prepare(
   const { flags, ports, print } = call;
   const { files } = ports;
   const { config } = settings;
+  if (ports.isMountOrLink !== undefined) checkMovable(paths, ports.isMountOrLink);
   const source = await sourceOf(call, settings, paths);
   const { old, cluster } = source;
   try {
@@ -164,6 +178,7 @@ async function prepare(
     print(`${keeping}\n`);
     await confirm(call);
     const plan = { wal: paths.wal, kept, summary: nextSteps(cluster, hexId(made.cluster), config) };
+    give(call, paths, stagedGift(paths, files));
     decideReplacement(paths, plan, files);
     return plan;
   } finally {

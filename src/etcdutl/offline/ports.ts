@@ -6,6 +6,7 @@ import type { Logger } from '../../base/ports/logger.ts';
 import type { NameResolver } from '../../member/config/name-resolver.ts';
 import type { FileLocks } from '../../member/data-dir/file-locks.ts';
 import type { ShadowOptions } from '../../server/disk-backend/shadow-backend.ts';
+import type { Gift } from '../../server/platform/files/give-to-owner.ts';
 
 /** The dependencies needed to open a data directory. */
 export interface StoppedPorts {
@@ -34,6 +35,10 @@ export interface OfflinePorts extends StoppedPorts {
   readonly confirm?: ((question: string) => Promise<boolean>) | undefined;
   /** Locks a WAL against etcd and etcd-ts, and returns the unlock function. Throws if in use. */
   readonly lockWal?: (directory: string, logger: Logger) => () => void;
+  /** Whether a path is a mount point or a symbolic link. */
+  readonly isMountOrLink?: (path: string) => boolean;
+  /** If root runs this, gives files to the owner of `model`. Throws a system error. */
+  readonly giveToOwner?: (model: string, gift: Gift) => void;
   /** Hashes the first `bytes` of a file on another thread. Resolves to undefined if that fails. */
   readonly sha256InThread?: (path: string, bytes: number) => Promise<Uint8Array | undefined>;
   readonly names: NameResolver;

@@ -12,6 +12,7 @@ import { utf8Bytes, utf8Text } from '../../base/utf8.ts';
 import { mkdirDurable } from '../../member/data-dir/durable-mkdir.ts';
 import { freeName } from '../../member/data-dir/free-path.ts';
 import { REBUILD_READY } from '../../member/data-dir/unfinished-directory.ts';
+import type { Gift } from '../../server/platform/files/give-to-owner.ts';
 import { OfflineError } from '../offline/errors.ts';
 import { type DataDirPaths, dataDirPaths } from '../offline/open-data-dir.ts';
 
@@ -35,6 +36,21 @@ export interface Staging {
   readonly scratch: string;
 }
 
+/**
+ * Throws if `member` cannot be exchanged by a rename. That fails for a mount point, and takes a link
+ * or an inner mount away with the old data, so that the new data would be on another disk.
+ */
+export function checkMovable(paths: DataDirPaths, isMountOrLink: (path: string) => boolean): void {
+  const path = [paths.member, ...(hasSeparateWal(paths) ? [] : [paths.wal])].find(isMountOrLink);
+  if (path === undefined) return;
+  const text = `${path} is a mount point or a link, so it cannot be exchanged; nothing was changed`;
+  const hint =
+    path === paths.member
+      ? 'move its content into a directory "member" on the same volume, and make the parent of that the --data-dir, also in the settings of the member'
+      : `give that directory a path outside ${paths.member}, remove the mount or the link, and make that path the --wal-dir, also in the settings of the member`;
+  throw Object.assign(new OfflineError('OFFLINE_REFUSED', text), { hint });
+}
+
 /** Removes what an interrupted run has staged, and creates the directories again. */
 export function beginStaging(paths: DataDirPaths, files: FileSystem): Staging {
   discardStaging(paths, files);
@@ -47,6 +63,15 @@ export function beginStaging(paths: DataDirPaths, files: FileSystem): Staging {
 export function discardStaging(paths: DataDirPaths, files: FileSystem): void {
   if (files.stat(join(paths.dataDir, REBUILD_READY)) !== undefined) return;
   for (const path of [join(paths.dataDir, STAGING), walStaging(paths)]) files.removeTree(path);
+}
+
+/** What the member must be able to open of the staged data. */
+export function stagedGift(paths: DataDirPaths, files: FileSystem): Gift {
+  const contents = [join(paths.dataDir, STAGING)];
+  if (!hasSeparateWal(paths)) return { contents };
+  // The staging has created the WAL's directory if that was lost.
+  const directories = files.list(paths.wal).length === 1 ? [paths.wal] : [];
+  return { contents: [...contents, walStaging(paths)], directories };
 }
 
 /** A name for the old data that is free in both directories. */

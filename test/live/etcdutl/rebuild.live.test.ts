@@ -1,13 +1,23 @@
 /** `rebuild` against running peers. The guides run the recoveries that meet no objection. */
 import assert from 'node:assert/strict';
+import {
+  lchownSync,
+  mkdirSync,
+  readdirSync,
+  renameSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { it } from 'node:test';
 import { etcdutlTs } from '../../support/etcdutl-run.ts';
 import { LiveCluster } from '../../support/live-cluster.ts';
+import { skipWithout } from '../../support/prerequisites.ts';
 import {
   ETCDCTL_TIMEOUTS,
   liveSkipReason,
-  type MemberProcess,
+  MemberProcess,
   realTool,
   run,
 } from '../../support/processes.ts';
@@ -54,4 +64,39 @@ it('REBUILD-I3: rebuilds only a stopped member, without a quorum, and a second t
   await b.stop();
   const back = await rebuild(b, `--snapshot=${snapshot}`);
   assert.match(back.stderr, /would go back from 1000000003 .*\n.*--bump-revision 2000000000/);
+});
+
+it("a linked WAL -> nothing changes; run by root -> the new files are the member's user's", {
+  skip: process.getuid?.() === 0 ? skip : skipWithout('root', 'needs root, for chown'),
+}, async (t) => {
+  const member = await MemberProcess.start({ kind: 'etcd-ts' });
+  t.after(() => member.dispose());
+  const { dataDir, folder } = member;
+  const [snapshot, wal, link] = [`${folder}/s.db`, `${folder}/wal`, `${dataDir}/member/wal`];
+  await ctl(member, 'snapshot', 'save', snapshot);
+  await member.stop();
+  const treeOf = (root: string): string[] => [
+    root,
+    ...readdirSync(root, { recursive: true, encoding: 'utf8' }).map((name) => join(root, name)),
+  ];
+  renameSync(link, wal);
+  symlinkSync(wal, link);
+  assert.match(
+    (await rebuild(member)).stderr,
+    /member\/wal is a mount point or a link.*\n.*--wal-dir/,
+  );
+  assert.deepEqual(readdirSync(dataDir), ['member']);
+  rmSync(link);
+
+  const rootsAfter = async (...words: string[]): Promise<string[]> => {
+    const { code, stderr } = await rebuild(member, `--wal-dir=${wal}`, ...words);
+    assert.equal(code, 0, stderr);
+    return [dataDir, wal].flatMap(treeOf).filter((path) => statSync(path).uid !== 999);
+  };
+  for (const path of [dataDir, wal].flatMap(treeOf)) lchownSync(path, 999, 999);
+  assert.deepEqual(await rootsAfter(), []);
+  for (const path of [dataDir, wal]) rmSync(path, { recursive: true });
+  mkdirSync(dataDir);
+  lchownSync(dataDir, 999, 999);
+  assert.deepEqual(await rootsAfter(`--snapshot=${snapshot}`), []);
 });

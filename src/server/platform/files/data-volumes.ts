@@ -75,6 +75,12 @@ export class DataVolumes {
   }
 }
 
+/** Whether the last part of this absolute path leads to another volume or directory. */
+export function isMountOrLink(path: string): boolean {
+  const own = join(resolved(dirname(path)), basename(path));
+  return resolved(path) !== own || readMountPoints(TABLES.mounted).includes(own);
+}
+
 /** Nothing is within `/`. */
 function isWithin(path: string, directory: string): boolean {
   return `${path}/`.startsWith(`${directory}/`);
