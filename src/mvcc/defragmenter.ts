@@ -7,6 +7,7 @@ import {
   type BackendError,
   type BackendPosition,
   Bucket,
+  type GarbageScope,
   isNoSpace,
 } from '../base/ports/backend.ts';
 import { revisionKey } from './backend/revision-key.ts';
@@ -30,6 +31,7 @@ export class Defragmenter {
   #running: Promise<void> | undefined;
   /** The defragmentation that starts when `#running` has finished. */
   #following: Promise<void> | undefined;
+  #followingScope: GarbageScope = 'worthwhile';
   #isClosed = false;
 
   constructor(ports: DefragmenterPorts, revisions: RevisionState) {
@@ -39,10 +41,11 @@ export class Defragmenter {
 
   /**
    * Resolves when a defragmentation that started after this call has finished. Calls made while one
-   * is in progress share the next. Rejects with MVCC_CLOSED if the store closes, or with
-   * BackendError.
+   * is in progress share the next, with the widest of their scopes. Rejects with MVCC_CLOSED if the
+   * store closes, or with BackendError.
    */
-  run(): Promise<void> {
+  run(scope: GarbageScope = 'all'): Promise<void> {
+    if (this.#following === undefined || scope === 'all') this.#followingScope = scope;
     this.#following ??= this.#runFollowing();
     return this.#following;
   }
@@ -58,14 +61,14 @@ export class Defragmenter {
     this.#running = this.#following;
     this.#following = undefined;
     try {
-      await this.#steps();
+      await this.#steps(this.#followingScope);
     } finally {
       this.#running = undefined;
       this.task = undefined;
     }
   }
 
-  async #steps(): Promise<void> {
+  async #steps(scope: GarbageScope): Promise<void> {
     const { backend, buffer } = this.#ports;
     this.#assertOpen();
     // A compaction's deletes must be on disk before their space can be reclaimed.
@@ -86,7 +89,7 @@ export class Defragmenter {
         to: step < count - 1 ? boundary(step + 1) : undefined,
       };
       try {
-        await backend.compact(span);
+        await backend.compact(span, scope);
       } catch (error) {
         if (!isNoSpace(error)) throw error;
         // Continue: later steps may need less space, and free enough for this one to succeed next

@@ -11,7 +11,7 @@
 import { assert } from '../base/assert.ts';
 import { EMPTY_BYTES } from '../base/bytes.ts';
 import type { Revision } from '../base/ids.ts';
-import { BackendError, type BackendRow, Bucket } from '../base/ports/backend.ts';
+import { BackendError, type BackendRow, Bucket, type GarbageScope } from '../base/ports/backend.ts';
 import type { Steps } from '../base/steps.ts';
 import {
   type CompactionRequest,
@@ -379,8 +379,8 @@ export class Store implements History {
   /**
    * Reclaims the disk space of removed rows while the store keeps serving. See `Defragmenter.run`.
    */
-  defragment(): Promise<void> {
-    return this.#work.run(() => this.#defragmenter.run());
+  defragment(scope?: GarbageScope): Promise<void> {
+    return this.#work.run(() => this.#defragmenter.run(scope));
   }
 
   /** Visits the usage of keys, and delays no compaction (USAGE-I3). False if closed or cancelled first. */

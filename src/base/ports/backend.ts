@@ -134,6 +134,12 @@ export interface BackendSpan {
   readonly to?: BackendPosition | undefined;
 }
 
+/**
+ * What a defragmentation removes. `all` leaves no removed value, which may be a secret. `worthwhile`
+ * skips files that would be rewritten for little gain.
+ */
+export type GarbageScope = 'all' | 'worthwhile';
+
 /** Iterates over rows in order, as of its view or else the start of the scan. Must be closed. */
 export interface BackendCursor<Row = BackendRow> {
   /** Up to `rowsMax` further rows; an empty array at the end. One call at a time. */
@@ -182,9 +188,9 @@ export interface Backend {
   /**
    * Reclaims the disk space of removed rows in the span, while reads and writes continue. Rows that
    * an open view or cursor can still see may stay on disk. Rejects with BACKEND_NO_SPACE before it
-   * would fill the disk.
+   * would fill the disk. The default scope is `all`.
    */
-  compact(span: BackendSpan): Promise<void>;
+  compact(span: BackendSpan, scope?: GarbageScope): Promise<void>;
   /** Whether the disk has space to record the removal of `rows` rows, on top of required writes. */
   hasSpaceToRemove(rows: number): Promise<boolean>;
   /** Bytes on disk, including removed rows whose space is not reclaimed yet. */

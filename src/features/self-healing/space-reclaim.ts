@@ -105,7 +105,7 @@ export class SpaceReclaim implements PeriodicTask {
     if (member.size.totalBytes - member.size.inUseBytes < DEFRAGMENT_GAIN_MIN * member.quota.bytes)
       return;
     logger.warn('defragmenting, since the database is near its quota', sizeFields(member.size));
-    await member.defragment();
+    await member.defragment('worthwhile');
     this.actions.defragment++;
   }
 

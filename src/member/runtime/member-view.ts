@@ -2,6 +2,7 @@
 
 import type { AuthStore } from '../../auth/index.ts';
 import type { LeaseId, LogIndex, MemberId, Revision, Term } from '../../base/ids.ts';
+import type { GarbageScope } from '../../base/ports/backend.ts';
 import type { Clock } from '../../base/ports/clock.ts';
 import { type ErrorScope, type LogFields } from '../../base/ports/logger.ts';
 import type { Lessor } from '../../lease/index.ts';
@@ -96,8 +97,8 @@ export interface MemberView {
     /** Raises the NOSPACE alarm; `done` is called when that is applied, or has failed. */
     raiseAlarm(done: () => void): void;
   };
-  /** Reclaims the disk space of removed rows. */
-  defragment(): Promise<void>;
+  /** Reclaims the disk space of removed rows; by default, of all. */
+  defragment(scope?: GarbageScope): Promise<void>;
   /** A snapshot that includes all entries applied so far. The caller must close it. */
   stateSnapshot(): Promise<StateSnapshot>;
   /** Halts the member after an internal error or a disk failure. */

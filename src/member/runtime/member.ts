@@ -6,7 +6,7 @@ import { BoundedLog } from '../../base/bounded-log.ts';
 import { isBug } from '../../base/error-text.ts';
 import { guarded, guardedCallback, guardedScheduler } from '../../base/guarded.ts';
 import type { LeaseId, MemberId } from '../../base/ids.ts';
-import { isBackendFailure } from '../../base/ports/backend.ts';
+import { type GarbageScope, isBackendFailure } from '../../base/ports/backend.ts';
 import type { Clock } from '../../base/ports/clock.ts';
 import { type ErrorScope, type LogFields } from '../../base/ports/logger.ts';
 import type { SnapshotExchange } from '../../base/ports/peer-transport.ts';
@@ -335,8 +335,8 @@ export class Member implements MemberView {
     return this.leadership.request({ reason: 'stop' });
   }
 
-  defragment(): Promise<void> {
-    return this.#state.defragment();
+  defragment(scope?: GarbageScope): Promise<void> {
+    return this.#state.defragment(scope);
   }
 
   stateSnapshot(): Promise<StateSnapshot> {

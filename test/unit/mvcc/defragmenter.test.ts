@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { type BackendSpan, Bucket } from '../../../src/base/ports/backend.ts';
+import { type BackendSpan, Bucket, type GarbageScope } from '../../../src/base/ports/backend.ts';
 import { readRevisionKey } from '../../../src/mvcc/backend/revision-key.ts';
 import { DEFRAGMENT_STEP_BYTES, Defragmenter } from '../../../src/mvcc/defragmenter.ts';
 import { ok } from '../../support/core/mvcc/requests.ts';
@@ -9,6 +9,7 @@ import { StoreHarness, turn } from '../../support/core/mvcc/store-harness.ts';
 /** A fake backend whose `compact` calls block until the test completes them. */
 class Steps {
   readonly spans: BackendSpan[] = [];
+  readonly scopes: (GarbageScope | undefined)[] = [];
   readonly #ends: (() => void)[] = [];
   readonly bytes: number;
 
@@ -28,7 +29,8 @@ class Steps {
 
   defragmenter(current: number): Defragmenter {
     const sizeBytes = async (): Promise<number> => this.bytes;
-    const compact = (span: BackendSpan): Promise<void> => {
+    const compact = (span: BackendSpan, scope?: GarbageScope): Promise<void> => {
+      this.scopes.push(scope);
       this.spans.push(span);
       return new Promise((resolve) => this.#ends.push(resolve));
     };
@@ -99,6 +101,18 @@ describe('defragment: several callers', () => {
     await steps.end();
     await ended;
     assert.equal(steps.spans.length, 2);
+  });
+
+  it('a shared defragmentation removes all garbage if any caller asks for that', async () => {
+    const steps = new Steps(1);
+    const defragmenter = steps.defragmenter(5);
+    for (const scopes of [['worthwhile', 'all', 'worthwhile'], ['worthwhile']] as const) {
+      const runs = scopes.map((scope) => defragmenter.run(scope));
+      await turn();
+      await steps.end();
+      await Promise.all(runs);
+    }
+    assert.deepEqual(steps.scopes, ['all', 'worthwhile']);
   });
 
   it('close -> stops after the current step, and waiters get MVCC_CLOSED', async () => {

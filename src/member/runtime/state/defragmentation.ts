@@ -1,6 +1,6 @@
 /** Defragments the backend, and logs the sizes before and after as etcd does. */
 import { humanBytes } from '../../../base/human-bytes.ts';
-import { isNoSpace } from '../../../base/ports/backend.ts';
+import { type GarbageScope, isNoSpace } from '../../../base/ports/backend.ts';
 import type { Clock } from '../../../base/ports/clock.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
 import type { Store } from '../../../mvcc/index.ts';
@@ -26,7 +26,7 @@ export async function defragmentAtStart(
   const { totalBytes, inUseBytes } = ports.size;
   if (totalBytes - inUseBytes >= thresholdBytes) {
     // The failure is logged, and the member can serve without the space.
-    return defragmentBackend(ports).catch((error: unknown) => {
+    return defragmentBackend(ports, 'worthwhile').catch((error: unknown) => {
       if (!leavesStoreIntact(error)) throw error;
     });
   }
@@ -38,13 +38,16 @@ export async function defragmentAtStart(
 }
 
 /** Reclaims the disk space of removed rows, then measures the new size. */
-export async function defragmentBackend(ports: DefragmentationPorts): Promise<void> {
+export async function defragmentBackend(
+  ports: DefragmentationPorts,
+  scope?: GarbageScope,
+): Promise<void> {
   const { store, size, clock, logger } = ports;
   const startMs = clock.monotonicMs();
   const before = size.totalBytes;
   logger.info('defragmenting', sizeFields(size));
   try {
-    await store.defragment();
+    await store.defragment(scope);
   } catch (error) {
     logger.warn('failed to defragment', { error });
     // The quota check must see the space that was freed before the failure.

@@ -4,6 +4,7 @@
  */
 
 import type { LogIndex } from '../../../base/ids.ts';
+import type { GarbageScope } from '../../../base/ports/backend.ts';
 import type { Clock } from '../../../base/ports/clock.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
 import type { SnapshotExchange } from '../../../base/ports/peer-transport.ts';
@@ -159,21 +160,24 @@ export class StateMachineHolder {
   }
 
   /** Reclaims the disk space of removed rows. */
-  defragment(): Promise<void> {
-    return this.#meters.defragmentations.measured(() => this.#defragmentNewest());
+  defragment(scope?: GarbageScope): Promise<void> {
+    return this.#meters.defragmentations.measured(() => this.#defragmentNewest(scope));
   }
 
   /** Starts again if a snapshot replaces the state meanwhile, which closes the old backend. */
-  async #defragmentNewest(): Promise<void> {
+  async #defragmentNewest(scope?: GarbageScope): Promise<void> {
     for (;;) {
       const { store, size } = this.#machine.state;
       try {
-        return await defragmentBackend({
-          clock: this.#ports.clock,
-          logger: this.#ports.logger,
-          store,
-          size,
-        });
+        return await defragmentBackend(
+          {
+            clock: this.#ports.clock,
+            logger: this.#ports.logger,
+            store,
+            size,
+          },
+          scope,
+        );
       } catch (error) {
         if (!leavesStoreIntact(error) || this.#machine.state.store === store) throw error;
       }

@@ -3,7 +3,9 @@
  * moves the last chunks to the newest file, and truncates the old file. So it needs only enough
  * free space for one step.
  */
+
 import { assert } from '../../../base/assert.ts';
+import type { GarbageScope } from '../../../base/ports/backend.ts';
 import type { BackendSpace } from '../backend-space.ts';
 import type { ChunkDirectory, ChunkSpan } from './chunk-directory.ts';
 import type { ChunkUpdates } from './chunk-updates.ts';
@@ -14,7 +16,7 @@ import type { RowFiles } from './row-files.ts';
 const STEP_BYTES = 1024 * 1024;
 /** The garbage ratio above which a file is drained, by one step per commit. */
 const GARBAGE_SHARE = 0.5;
-/** The garbage ratio above which a file is drained urgently. */
+/** The garbage ratio above which a file is drained urgently, or is worth a defragmentation. */
 const GARBAGE_SHARE_MIN = 1 / 16;
 /** Collection is urgent once garbage exceeds this share of the live chunks. */
 const LIVE_SHARE = 1 / 3;
@@ -109,15 +111,16 @@ export class GarbageCollector {
   }
 
   /**
-   * Drains the files that hold chunks in `span` and have any garbage, which may be a secret. Rejects with BACKEND_NO_SPACE if
-   * a chunk does not fit on the disk, after draining the other files.
+   * Drains the files that hold chunks in `span` and have garbage within `scope`. Rejects with
+   * BACKEND_NO_SPACE if a chunk does not fit on the disk, after draining the other files.
    */
-  async collect(span: ChunkSpan): Promise<void> {
+  async collect(span: ChunkSpan, scope: GarbageScope): Promise<void> {
     const { directory, files, runExclusive } = this.#ports;
+    const share = scope === 'all' ? 0 : GARBAGE_SHARE_MIN;
     let pending = await runExclusive(async () => {
-      await files.closeLast();
+      await files.closeLast(share);
       const inSpan = directory.filesIn(span);
-      return files.toDrain(0).filter((file) => inSpan.has(file));
+      return files.toDrain(share).filter((file) => inSpan.has(file));
     });
     await files.freed();
     // Retry while there is progress: draining one file may free the space that another needs.

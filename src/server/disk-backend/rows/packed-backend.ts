@@ -14,6 +14,7 @@ import {
   type BackendSpan,
   type BackendView,
   Bucket,
+  type GarbageScope,
   type KeyRow,
   type ScanOptions,
   type VisitRow,
@@ -223,10 +224,11 @@ export class PackedBackend implements Backend, SharedStore {
     return this.#keyFiles.update();
   }
 
-  async compact(span: BackendSpan): Promise<void> {
+  async compact(span: BackendSpan, scope: GarbageScope = 'all'): Promise<void> {
     this.#assertUsable();
     const packed = packedPart(span);
-    if (packed !== undefined) await this.#keyFiles.pauseDuring(() => this.#rows.compact(packed));
+    if (packed !== undefined)
+      await this.#keyFiles.pauseDuring(() => this.#rows.compact(packed, scope));
     // LevelDB rejects all later writes if it runs out of space while it merges tables.
     if ((await this.#space.availableBytes(0)) < 0) throw await this.#space.noSpaceError(0);
     await this.#entries.compact(span);

@@ -11,6 +11,7 @@ import {
   type BackendBatch,
   BackendError,
   type Bucket,
+  type GarbageScope,
   type VisitRow,
 } from '../../../base/ports/backend.ts';
 import { SerialQueue } from '../../../base/serial-queue.ts';
@@ -159,9 +160,9 @@ export class PackedRows {
   }
 
   /** Reclaims the disk space of the removed rows in `span`. */
-  async compact(span: ChunkSpan): Promise<void> {
+  async compact(span: ChunkSpan, scope: GarbageScope): Promise<void> {
     await this.#writes.run(async () => this.#assertSettled());
-    await this.#collector.collect(span);
+    await this.#collector.collect(span, scope);
   }
 
   getSync(key: Uint8Array): Uint8Array | undefined {

@@ -272,10 +272,10 @@ export class RowFiles {
       .map(({ number }) => number);
   }
 
-  /** Begins a new file if the last has garbage, so that its chunks can move. */
-  async closeLast(): Promise<void> {
+  /** Begins a new file if more than `share` of the last is garbage, so that its chunks can move. */
+  async closeLast(share: number): Promise<void> {
     const last = this.#files.get(this.#last);
-    if (last === undefined || garbageShareOf(last) === 0) return;
+    if (last === undefined || garbageShareOf(last) <= share) return;
     await this.#beginFile().catch((error: unknown) => {
       throw reclaimError(error);
     });

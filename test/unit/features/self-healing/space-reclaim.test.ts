@@ -18,7 +18,10 @@ function fullMember() {
     size: { totalBytes: 8e6, inUseBytes: 1e6 },
     quota: { bytes: 8e6 },
     alarms: { isActive: () => alarms.length > 0, list: () => [...alarms] },
-    defragment: async () => void (member.size.totalBytes = 1e6),
+    defragment: async (scope: string) => {
+      assert.equal(scope, 'worthwhile');
+      member.size.totalBytes = 1e6;
+    },
     propose: (kind: string, _request: unknown, done: (result: object) => void) => {
       if (kind === 'alarm') alarms.pop();
       done({});

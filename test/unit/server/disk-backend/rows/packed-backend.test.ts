@@ -297,6 +297,19 @@ describe('packed backend', () => {
     await backend.close();
   });
 
+  test('a file with little garbage -> is rewritten only if all garbage must go', async (t) => {
+    const directory = await temporaryDirectory(t);
+    const backend = await PackedBackend.open(directory, 'create');
+    t.after(() => backend.close());
+    await write(backend, 0, 5000);
+    await remove(backend, [7]);
+    await backend.compact({}, 'worthwhile');
+    assert.deepEqual(await rowFiles(directory), ['1.rows']);
+    assert.ok(backend.garbageBytes > 0);
+    await backend.compact({});
+    assert.equal(backend.garbageBytes, 0);
+  });
+
   test('a view still scans rows that were removed and reclaimed after it was opened', async (t) => {
     const backend = await PackedBackend.open(await temporaryDirectory(t), 'create');
     await write(backend, 0, 500);

@@ -114,7 +114,7 @@ describe('row files', () => {
     const c = await append(files, 4, 10);
     files.discount(c);
     assert.equal(files.toDrain(0.1).includes(2), false);
-    await files.closeLast();
+    await files.closeLast(0.1);
     assert.equal(files.toDrain(0.1).includes(2), true);
     assert.equal((await append(files, 5, 10)).file, 3);
   });
