@@ -60,12 +60,15 @@ export class TokenBucket {
 
   /** What exceeds the overdraft delays only further such work: as a debt, it would reject requests. */
   spendSpare(nowMs: number, tokens: number): void {
-    const taken = Math.min(tokens, this.spare(nowMs) + (OVERDRAFT_MS * this.perSecond) / 1000);
+    const spare = this.spare(nowMs);
+    // The events of one revision are all delivered, and must not each take an overdraft.
+    const taken = spare > 0 ? Math.min(tokens, spare + (OVERDRAFT_MS * this.perSecond) / 1000) : 0;
     this.#guaranteed -= taken;
     this.spend(nowMs, taken);
     this.#spent += tokens - taken;
     if (taken < tokens)
-      this.#spareFromMs = Math.max(this.#spareFromMs, nowMs) + (1000 * tokens) / this.perSecond;
+      this.#spareFromMs =
+        Math.max(this.#spareFromMs, this.#paidMs) + (1000 * (tokens - taken)) / this.perSecond;
   }
 
   /** The tokens spent per second, lately. */

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { lengthOf } from '../../../../../src/base/chunks.ts';
+import { utf8Bytes } from '../../../../../src/base/utf8.ts';
 import { COMPACTED_WATCHERS_MAX } from '../../../../../src/mvcc/watch/watch-stream.ts';
 import {
   CompactionRequest,
@@ -8,6 +9,9 @@ import {
   KeyValue,
   LeaseGrantRequest,
   LeaseRevokeRequest,
+  PutRequest,
+  RequestOp,
+  TxnRequest,
   WatchRequest,
   WatchResponse,
 } from '../../../../../src/pb/index.ts';
@@ -70,6 +74,27 @@ describe('limits on history', () => {
     }
     const seconds = (sim.scheduler.monotonicMs() - startMs) / 1000;
     assert.ok(seconds > 11 && seconds < 15, `${seconds}`);
+  });
+
+  it('revisions of many small events -> they arrive at the rate, and no request is rejected', async () => {
+    const sim = await withHistory('bytes-per-second: 1GB');
+    const success = Array.from({ length: 30 }, (_, at) => {
+      const put = { key: utf8Bytes(`/d/${at}`), value: new Uint8Array(1000) };
+      return RequestOp.create({ requestPut: PutRequest.create(put) });
+    });
+    for (let at = 0; at < 5; at++) {
+      const call = sim.unary('/etcdserverpb.KV/Txn', TxnRequest, TxnRequest.create({ success }));
+      await sim.until(() => call.isOver);
+    }
+    await useRules(sim.limits, 'bytes-per-second: 10kB');
+    const { revisions } = watching(sim, { key: '/d/', rangeEnd: '/d0', startRevision: 2 });
+    const startMs = sim.scheduler.monotonicMs();
+    while (revisions().length < 150) {
+      await written(sim, '/c', '');
+      await sim.pass(200);
+    }
+    const seconds = (sim.scheduler.monotonicMs() - startMs) / 1000;
+    assert.ok(seconds > 12 && seconds < 15, `${seconds}`);
   });
 
   it('new streams and watchers share the rate', async () => {
