@@ -180,7 +180,8 @@ export class RateLimiter {
     const excesses = excessesOf(charges, nowMs);
     if (this.#rejectIfExceeded(call, excesses, request.length)) return false;
     const paid = spend(charges, excesses, nowMs);
-    const settle = operation?.kind === 'range' ? this.#expect(paid, operation.request) : undefined;
+    const settle =
+      operation?.kind === 'range' ? this.#expect(paid, operation.request, identity) : undefined;
     // The size of a response is known only later, so its handler charges it, perhaps in parts.
     let chargedBytes = 0;
     call.charge = (bytes) => {
@@ -195,10 +196,16 @@ export class RateLimiter {
   }
 
   /** Otherwise any number of large reads that arrive together would pass. Returns what ends it. */
-  #expect(charges: readonly Charge[], request: RangeRequest): (() => void) | undefined {
+  #expect(
+    charges: readonly Charge[],
+    request: RangeRequest,
+    identity: Identity,
+  ): (() => void) | undefined {
     if (charges.every(({ account }) => account.buckets.bytes === undefined)) return undefined;
-    const bytes = expectedBytes(request, this.#ports.member.store);
+    const { member } = this.#ports;
+    const bytes = expectedBytes(request, member.store);
     if (bytes < EXPECTED_BYTES_MIN) return undefined;
+    if (keyDenial({ kind: 'range', request }, identity, member) !== undefined) return undefined;
     const add = (sign: 1 | -1): void => {
       for (const { account, share } of charges)
         if (account.buckets.bytes !== undefined)

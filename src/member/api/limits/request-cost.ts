@@ -120,13 +120,20 @@ export function wholeShare(keys: readonly Keys[], requestBytes: number, store: S
 }
 
 /** A rough size of the response to a Range. 0 if it is not known to return whole rows. */
-export function expectedBytes(request: RangeRequest, { browser }: Store): number {
+export function expectedBytes(request: RangeRequest, store: Store): number {
+  const { browser, compactRevision, currentRevision } = store;
+  const { revision } = request;
   if (request.countOnly || request.keysOnly || hasRevisionFilter(request)) return 0;
+  if (revision > 0 && (revision < compactRevision || revision > currentRevision)) return 0;
   if (!isRange(request)) return browser.rowBytes(request.key);
   const spans = [spanOf(request)];
   const rows = rowsReturned(request, browser.count(spans));
-  const sample = browser.keys(spans, 0, SAMPLED_ROWS).map((key) => browser.rowBytes(key));
-  return rows === 0 ? 0 : rows * Math.min(...sample);
+  if (rows === 0) return 0;
+  // Neighbours are often of one kind, so the sample is spread over the range.
+  const sample = Array.from({ length: SAMPLED_ROWS }, (_, at) =>
+    browser.keys(spans, Math.floor((at * (rows - 1)) / (SAMPLED_ROWS - 1)), 1),
+  );
+  return rows * Math.min(...sample.flat().map((key) => browser.rowBytes(key)));
 }
 
 function rowsReturned({ limit = 0 }: Keys, rows: number): number {

@@ -22,7 +22,7 @@ import {
 import { SimMember } from '../../../../sim/sim-member.ts';
 import { usersMember } from '../../../../support/core/auth/sim-users.ts';
 import { FakeBidiCall, FakeUnaryCall } from '../../../../support/server/fake-calls.ts';
-import { written } from '../../../../support/server/requests.ts';
+import { put, range, written } from '../../../../support/server/requests.ts';
 import { rejections, usedOf, useRules } from '../../../../support/server/sim-limits.ts';
 import { simServices } from '../../../../support/server/sim-services.ts';
 
@@ -224,17 +224,47 @@ describe('rate limits', () => {
   it('large reads that arrive together -> each is admitted by the size of those before it', async () => {
     const { sim, send, limits } = await limitedBy('bytes-per-second: 100kB');
     for (let at = 0; at < 60; at++) await written(sim, `/b/${at}`, 'v'.repeat(1000));
-    const list = (revision = 0) =>
-      send(KVService.methods.Range, { ...keys('/b/', '/b0'), serializable: false, revision });
+    const list = () =>
+      send(KVService.methods.Range, { ...keys('/b/', '/b0'), serializable: false });
     const calls = Array.from({ length: 20 }, () => list());
     await sim.until(() => calls.every(({ isOver }) => isOver));
     assert.deepEqual(rejections(limits), [18]);
     await sim.pass(2000);
-    // These fail, and so are never charged.
-    for (let at = 0; at < 2; at++) list(1000);
+    // These are never charged.
+    for (let at = 0; at < 2; at++) list().cancel();
     await sim.pass(1100);
     list();
     assert.deepEqual(rejections(limits), [18]);
+  });
+
+  it('a large list at a compacted or future revision -> the next one is served', async () => {
+    const { sim, send, served } = await limitedBy('bytes-per-second: 10kB');
+    const revision = await written(sim, '/b/', 'v'.repeat(40_000));
+    const compaction = send(KVService.methods.Compact, { revision });
+    await sim.until(() => compaction.isOver);
+    for (const missing of [revision - 1, revision + 1]) {
+      const call = send(KVService.methods.Range, { ...keys('/b/', '/b0'), revision: missing });
+      await sim.until(() => call.isOver);
+      assert.equal(call.failure?.code, 'OutOfRange');
+    }
+    assert.equal(served(1, { ...keys('/b/', '/b0'), revision }), 1);
+  });
+
+  it('LIMIT-I2 a denied read of a large value -> no other request is rejected', async () => {
+    const users = await usersMember();
+    const { sim } = users;
+    await written(users.as('root').sim, 'x', 'v'.repeat(40_000));
+    await useRules(sim.limits, 'bytes-per-second: 10kB');
+    assert.equal(await users.told(range(users.as('u').sim, 'x')), 'permission denied');
+    assert.equal(await users.told(put(sim, 'u', '')), 'OK');
+  });
+
+  it('a list whose first values are its only large ones -> a put beside it is served', async () => {
+    const { sim, send, limits } = await limitedBy('bytes-per-second: 100kB');
+    for (let at = 0; at < 4; at++) await written(sim, `/a/!${at}`, 'v'.repeat(10_000));
+    send(KVService.methods.Range, { ...keys('/a/', '/a0'), serializable: false });
+    send(KVService.methods.Put, { key: utf8Bytes('/a/1') });
+    assert.deepEqual(rejections(limits), [0]);
   });
 
   it('large rejected requests wait longer, and delay no other rule', async () => {
@@ -244,10 +274,10 @@ describe('rate limits', () => {
       'prefix: a, requests-per-second: 1',
       'prefix: b, requests-per-second: 1',
     );
-    const put = (key: string, bytes: number) =>
+    const putOf = (key: string, bytes: number) =>
       send(KVService.methods.Put, { key: utf8Bytes(key), value: new Uint8Array(bytes) });
-    const large = Array.from({ length: 6 }, () => put('a', 1_000_000)).at(-1);
-    const small = [put('b', 1), put('b', 1)].at(-1);
+    const large = Array.from({ length: 6 }, () => putOf('a', 1_000_000)).at(-1);
+    const small = [putOf('b', 1), putOf('b', 1)].at(-1);
     await sim.pass(1000);
     assert.deepEqual([large?.isOver, small?.failure?.code], [false, 'ResourceExhausted']);
     await sim.pass(1500);
