@@ -63,7 +63,8 @@ export async function run(args: readonly string[]): Promise<void> {
   for (const name of values.servers.split(',')) {
     const [program = '', ...flags] = name.split(' ');
     flags.push(`--quota-backend-bytes=${2 ** 33}`, ...(tls?.flags ?? []));
-    const options = { members: 1, flags, servesTls: values.tls };
+    const peerScheme = tls ? 'https' : 'http';
+    const options = { members: 1, flags, servesTls: values.tls, peerScheme } as const;
     const cluster = stack.adopt(await launchCluster(program, options), (one) => one.dispose());
     const [{ endpoint, secureEndpoint, pid }] = cluster.members as [MemberProcess];
     const client = new Session({
