@@ -3,19 +3,13 @@ import { BackendError } from '../../base/ports/backend.ts';
 import { RpcError, type RpcFailure, type ServerStreamCall } from '../../grpc/index.ts';
 import { SnapshotRequest, SnapshotResponse, Writer } from '../../pb/index.ts';
 import type { MemberView } from '../runtime/member-view.ts';
-import { SNAPSHOT_CHUNKS_KEPT, type StateSnapshot } from '../state-transfer/state-snapshot.ts';
+import type { StateSnapshot } from '../state-transfer/state-snapshot.ts';
 import { decoded, type ServiceEntry } from './decoded-request.ts';
 import { PacedSender } from './paced-sender.ts';
 import { failureOf, unexpectedFailure } from './rpc-errors.ts';
 
 /** Limit for concurrent Snapshot calls, since each pins a backend snapshot. More are rejected. */
 export const SNAPSHOT_CALLS_MAX = 8;
-
-/**
- * The messages that are sent before backpressure is heeded, so that they share a write to the socket.
- * Their blobs are not copied, so they must leave before their buffers are reused.
- */
-export const BATCH_MESSAGES: number = SNAPSHOT_CHUNKS_KEPT / 2;
 
 const EMPTY: SnapshotResponse = SnapshotResponse.create();
 /** The tag of field 3, the blob, with wire type 2. */
@@ -80,13 +74,10 @@ class SnapshotCall {
   async #send(snapshot: StateSnapshot): Promise<void> {
     const version = snapshot.facts.storageVersion ?? '';
     let remainingBytes = snapshot.sizeBytes;
-    let messages = 0;
     for await (const blob of snapshot.chunks()) {
       if (this.#call.cancelled) return;
       remainingBytes -= blob.length;
-      const message = this.#encode({ ...EMPTY, remainingBytes, blob, version });
-      if (++messages % BATCH_MESSAGES === 0) await this.#sender.send(message);
-      else this.#call.sendChunks(message);
+      await this.#sender.send(this.#encode({ ...EMPTY, remainingBytes, blob, version }));
     }
     await this.#sender.send(this.#encode({ ...EMPTY, blob: snapshot.digest(), version }));
     this.#call.end();

@@ -4,11 +4,7 @@ import { describe, it } from 'node:test';
 import { BackendError, Bucket, NAMED_BUCKETS } from '../../../../src/base/ports/backend.ts';
 import { utf8Bytes, utf8Text } from '../../../../src/base/utf8.ts';
 import { BboltCheck, BboltFile, bytesSource } from '../../../../src/bbolt/index.ts';
-import {
-  BATCH_MESSAGES,
-  SNAPSHOT_CALLS_MAX,
-  snapshotService,
-} from '../../../../src/member/api/snapshot.ts';
+import { SNAPSHOT_CALLS_MAX, snapshotService } from '../../../../src/member/api/snapshot.ts';
 import { allRows } from '../../../../src/member/cluster/stored-membership.ts';
 import { SNAPSHOT_CHUNK_BYTES } from '../../../../src/member/state-transfer/state-snapshot.ts';
 import { SnapshotRequest, SnapshotResponse } from '../../../../src/pb/index.ts';
@@ -97,18 +93,14 @@ describe('maintenance: snapshot', () => {
 
   it('IMAGE-I3: a slow client does not block writes, and gets a point-in-time snapshot', async () => {
     const sim = await started();
-    for (let n = 0; n < 60; n++) await written(sim, `key${n}`, 'v'.repeat(12_000));
+    for (let n = 0; n < 60; n++) await written(sim, `key${n}`, 'v'.repeat(4000));
     const call = snapshot(sim);
     call.sendMax = 2;
-    await sim.until(() => call.sent.length === BATCH_MESSAGES);
+    await sim.until(() => call.sent.length === 2);
     const taken = [...call.sent];
     for (let n = 0; n < 30; n++) await written(sim, `later${n}`, 'x');
     await sim.pass(1000);
-    assert.equal(
-      call.sent.length,
-      BATCH_MESSAGES,
-      'no further batch is sent while the client does not read',
-    );
+    assert.equal(call.sent.length, 2, 'nothing is sent while the client does not read');
     const early = call.take();
     assert.deepEqual(early, taken);
     call.sendMax = Infinity;
@@ -121,7 +113,7 @@ describe('maintenance: snapshot', () => {
   for (const sendMax of [0, 2]) {
     it(`cancelled with ${sendMax} messages sent -> the backend view is released`, async () => {
       const sim = await started();
-      for (let n = 0; n < 60; n++) await written(sim, `key${n}`, 'v'.repeat(12_000));
+      for (let n = 0; n < 60; n++) await written(sim, `key${n}`, 'v'.repeat(4000));
       const call = snapshot(sim);
       call.sendMax = Math.max(1, sendMax);
       if (sendMax > 0) await sim.until(() => call.sent.length > 0);
@@ -135,7 +127,7 @@ describe('maintenance: snapshot', () => {
 
   it('more than SNAPSHOT_CALLS_MAX concurrent calls -> rejected until one of them ends', async () => {
     const sim = await started();
-    for (let n = 0; n < 60; n++) await written(sim, `key${n}`, 'v'.repeat(12_000));
+    for (let n = 0; n < 60; n++) await written(sim, `key${n}`, 'v'.repeat(4000));
     const calls = Array.from({ length: SNAPSHOT_CALLS_MAX }, () => {
       const call = snapshot(sim);
       call.sendMax = 1;
@@ -156,7 +148,7 @@ describe('maintenance: snapshot', () => {
 
   it('the server stops during a snapshot -> the call ends, and shutdown is clean', async () => {
     const sim = await started();
-    for (let n = 0; n < 60; n++) await written(sim, `key${n}`, 'v'.repeat(12_000));
+    for (let n = 0; n < 60; n++) await written(sim, `key${n}`, 'v'.repeat(4000));
     const call = snapshot(sim);
     call.sendMax = 1;
     await sim.until(() => call.sent.length > 0);
