@@ -63,7 +63,6 @@ export class RemovalPass {
   #rows = 0;
   #rowsUntilPause: number;
   #hasLiveRow = false;
-  #hasHashedOldRows = false;
   /** Bytes scanned since the last long pause, and the applied index when that pause started. */
   #sinceLongPause: { bytes: number; readonly appliedIndex: number };
 
@@ -100,24 +99,14 @@ export class RemovalPass {
       if (!(await this.#scan(next, run.from)) || !(await this.#skip(run))) return false;
       next = run.to;
     }
-    if (!(await this.#scan(next, this.#options.span.revision + 1))) return false;
-    this.#hashOldRows();
-    return true;
-  }
-
-  /**
-   * Up to the previous compact revision, the hash has the same rows as the stretches, so they are
-   * checksummed only once. Call it before the first later row.
-   */
-  #hashOldRows(): void {
-    if (!this.#hasHashedOldRows && this.#hasLiveRow) this.#hash.addLive(this.stretches.sum());
-    this.#hasHashedOldRows = true;
+    return this.#scan(next, this.#options.span.revision + 1);
   }
 
   async #skip({ stretches }: IntactRun): Promise<boolean> {
     for (const [at, stretch] of stretches.entries()) {
       if (at % STRETCHES_PER_TURN === 0) await this.#ports.yieldTurn();
       if (!this.#options.shouldContinue()) return false;
+      this.#hash.addLive(stretch);
       this.#hasLiveRow = true;
       this.reached = stretch.last;
       this.stretches.addStretch(stretch);
@@ -225,10 +214,7 @@ export class RemovalPass {
     this.#rows++;
     this.#sinceLongPause.bytes += value.length;
     const isKept = this.#kept.isKept(row);
-    const isOld = main <= this.#options.span.compactRevision;
-    if (!isOld) this.#hashOldRows();
-    // An old row that is removed counts only if no row at all is kept.
-    if (!isOld || !(isKept || this.#hasLiveRow)) this.#hash.add(row, () => isKept);
+    this.#hash.add(row, () => isKept);
     if (isKept && !tombstone) this.#hasLiveRow = true;
     if (isKept) {
       this.stretches.addRow(row);

@@ -125,14 +125,6 @@ export class Stretches {
     return last === undefined ? 0 : combineCrc32c(this.#crcBeforeLast, last.crc, last.bytes);
   }
 
-  /** Of all rows so far. */
-  sum(): RowsSum {
-    return {
-      crc: this.checksum(),
-      bytes: this.#stretches.reduce((sum, one) => sum + one.bytes, 0),
-    };
-  }
-
   /** The sums of the {@link intactRuns}. Unlike those, they stay valid during the next compaction. */
   *sumIntactRuns(excluded: ReadonlySet<Stretch | undefined>): Steps<KnownRows[]> {
     const sums: KnownRows[] = [];
