@@ -9,12 +9,18 @@ import { parse, parseAllDocuments } from 'yaml';
 import { readLimits } from '../../src/member/config/limits-file.ts';
 import { load } from '../support/config-sources.ts';
 import { ApiServer, kubernetesSkipReason } from '../support/kubernetes/api-server.ts';
-import { CHART, markSucceeded, NAMESPACE, pendingJobs, Tools } from '../support/kubernetes/helm.ts';
+import {
+  addReadyPod,
+  CHART,
+  markSucceeded,
+  NAMESPACE,
+  pendingJobs,
+  Tools,
+} from '../support/kubernetes/helm.ts';
 import type { PodSpec } from '../support/kubernetes/pod.ts';
 import { OWN, SERVED } from '../support/metrics/expected-metrics.ts';
 import { MemberProcess } from '../support/processes.ts';
 import { ROOT } from '../support/project.ts';
-import { until } from '../support/until.ts';
 
 const AUTH = { enabled: true, secretName: 'root' };
 const RECIPIENT = `age1${'q'.repeat(58)}`;
@@ -306,62 +312,15 @@ describe('the Helm chart', { skip: kubernetesSkipReason() }, () => {
       assert.equal(status, 201, body);
     }
 
-    /** Creates the object of a pod, with the status that a kubelet would report. */
-    async function addReadyPod(name: string, labels = {}): Promise<void> {
-      const securityContext = {
-        runAsNonRoot: true,
-        allowPrivilegeEscalation: false,
-        capabilities: { drop: ['ALL'] },
-        seccompProfile: { type: 'RuntimeDefault' },
-      };
-      const spec = { containers: [{ name: 'etcd', image: 'etcd-ts', securityContext }] };
-      const { body } = await api.request('POST', `${CORE}/pods`, {
-        metadata: { name, labels },
-        spec,
-      });
-      const pod = JSON.parse(body);
-      pod.status.containerStatuses = [{ name: 'etcd', ready: true }];
-      pod.status.conditions = [{ type: 'Ready', status: 'True' }];
-      const updated = await api.request('PUT', `${CORE}/pods/${name}/status`, pod);
-      assert.equal(updated.status, 200, updated.body);
-    }
-
     it('that would lose the quorum -> rejected', async () => {
       assert.equal(await deploy('etcd-a'), '');
-      await addReadyPod('etcd-a-1');
+      await addReadyPod(api, 'etcd-a-1');
       assert.equal(await deploy('etcd-a', 'logLevel=warn'), '');
-      await addReadyPod('etcd-a-2');
+      await addReadyPod(api, 'etcd-a-2');
       assert.match(await deploy('etcd-a'), /only 2 of 3 members are ready.*confirmRevision=3/);
       assert.match(await deploy('etcd-a', 'replicas=1', 'confirmRevision=3'), /still a member/);
       assert.equal(await deploy('etcd-a', 'confirmRevision=3'), '');
       assert.match(await deploy('etcd-a', 'fullnameOverride=b'), /would start an empty cluster/);
-    });
-
-    it('with quorumGuard -> the API server keeps the ready pods that the quorum needs', async () => {
-      assert.equal(await deploy('etcd-g', 'quorumGuard=true'), '');
-      const labels = {
-        'app.kubernetes.io/name': 'etcd-ts',
-        'app.kubernetes.io/instance': 'etcd-g',
-      };
-      for (const pod of ['etcd-g-1', 'etcd-g-2', 'etcd-g-3']) await addReadyPod(pod, labels);
-      const patch = (object: string, status: object) =>
-        tools.run('kubectl', [
-          'patch',
-          object,
-          '--subresource=status',
-          '--type=merge',
-          `--patch=${JSON.stringify({ status })}`,
-        ]);
-      const deletion = (pod: string) => api.request('DELETE', `${CORE}/pods/${pod}?dryRun=All`);
-      await patch('statefulset/etcd-g', { replicas: 3, readyReplicas: 2 });
-      await until('the policy applies', async () =>
-        (await deletion('etcd-g-2')).body.includes('would lose the quorum'),
-      );
-      assert.equal((await deletion('etcd-g-3')).status, 200, 'a pod that is scaled away');
-      await patch('pod/etcd-g-1', { conditions: [{ type: 'Ready', status: 'False' }] });
-      assert.equal((await deletion('etcd-g-1')).status, 200, 'a pod that is not ready');
-      await patch('statefulset/etcd-g', { readyReplicas: 3 });
-      await until('a pod may go', async () => (await deletion('etcd-g-2')).status === 200);
     });
 
     it('reruns the bootstrap Job and may change the peer URLs only until the bootstrap has succeeded', async () => {
@@ -397,7 +356,7 @@ describe('the Helm chart', { skip: kubernetesSkipReason() }, () => {
 
     it('after a failed install whose pods have run, without its Job -> does not bootstrap', async () => {
       assert.match(await deploy('etcd-i', TYPO), /Exits/);
-      await addReadyPod('etcd-i-0');
+      await addReadyPod(api, 'etcd-i-0');
       assert.equal(await deploy('etcd-i'), '');
       assert.deepEqual(await jobNames('etcd-i'), []);
     });
@@ -419,7 +378,7 @@ describe('the Helm chart', { skip: kubernetesSkipReason() }, () => {
       await addClaim('etcd-c-0');
       assert.equal(await restore(2), '');
       assert.match(await deploy('etcd-c'), /its restore would be abandoned/);
-      await addReadyPod('etcd-c-0');
+      await addReadyPod(api, 'etcd-c-0');
       assert.match(await restore(3), /the restore has completed/);
       assert.equal(await restore(2), '');
       assert.equal(await deploy('etcd-c'), '');

@@ -7,9 +7,11 @@ confirmRevision: 0
 bootstrap: false
 # Creates an empty cluster even if backup.url holds keys, or cannot be listed. Remove it once the members are ready.
 confirmEmpty: false
-# Has the API server reject the deletion of a pod that the quorum needs, as in a rollout while another pod
-# is down. Needs Kubernetes 1.30, and the permission to create a ValidatingAdmissionPolicy.
-quorumGuard: false
+# Has the API server reject deletions of pods that would cost the quorum. It needs the permission to create a
+# ValidatingAdmissionPolicy, which is cluster-wide; without that, set false.
+#   auto: guards rollouts from Kubernetes 1.37 on, where a bad upgrade could otherwise reach all pods
+#   true: guards rollouts and all other deletions, from Kubernetes 1.30 on
+quorumGuard: auto
 
 image:
   # No image is published: build the Dockerfile, and push it to your registry.

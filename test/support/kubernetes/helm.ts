@@ -37,6 +37,24 @@ export async function markSucceeded(api: ApiServer, job: Job): Promise<void> {
   assert.equal(status, 200, body);
 }
 
+/** Creates the object of a pod, with the status that a kubelet would report. */
+export async function addReadyPod(api: ApiServer, name: string, labels = {}): Promise<void> {
+  const pods = `/api/v1/namespaces/${NAMESPACE}/pods`;
+  const securityContext = {
+    runAsNonRoot: true,
+    allowPrivilegeEscalation: false,
+    capabilities: { drop: ['ALL'] },
+    seccompProfile: { type: 'RuntimeDefault' },
+  };
+  const spec = { containers: [{ name: 'etcd', image: 'etcd-ts', securityContext }] };
+  const { body } = await api.request('POST', pods, { metadata: { name, labels }, spec });
+  const pod = JSON.parse(body);
+  pod.status.containerStatuses = [{ name: 'etcd', ready: true }];
+  pod.status.conditions = [{ type: 'Ready', status: 'True' }];
+  const updated = await api.request('PUT', `${pods}/${name}/status`, pod);
+  assert.equal(updated.status, 200, updated.body);
+}
+
 export class Tools {
   readonly #env: Record<string, string>;
 

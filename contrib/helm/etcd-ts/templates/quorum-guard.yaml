@@ -1,5 +1,7 @@
 {{- /* A PodDisruptionBudget limits only evictions. The StatefulSet controller deletes pods. */ -}}
-{{- if .Values.quorumGuard }}
+{{- $guard := toString .Values.quorumGuard }}
+{{- /* From 1.37 on, the controller does not wait for an updated pod before it replaces the unavailable ones. */ -}}
+{{- if or (eq $guard "true") (and (eq $guard "auto") (semverCompare ">=1.37.0-0" .Capabilities.KubeVersion.Version)) }}
 {{- $name := include "etcd-ts.fullname" . }}
 {{- $policy := printf "%s.%s.etcd-ts" $name .Release.Namespace -}}
 apiVersion: admissionregistration.k8s.io/v1
@@ -26,16 +28,39 @@ spec:
       expression: >-
         !has(oldObject.metadata.deletionTimestamp) &&
         oldObject.?status.?conditions.orValue([]).exists(c, c.type == 'Ready' && c.status == 'True')
-    # False when the StatefulSet is scaled down or deleted, and for a single member.
+    # False for a single member, a pod that has ended, and when the StatefulSet is scaled down or deleted.
+    # A namespace's pods are deleted before its StatefulSets.
     - name: isWanted
       expression: >-
-        !has(params.metadata.deletionTimestamp) && params.spec.replicas > 1 &&
+        !has(namespaceObject.metadata.deletionTimestamp) && !has(params.metadata.deletionTimestamp) &&
+        !(oldObject.?status.?phase.orValue('') in ['Failed', 'Succeeded']) && params.spec.replicas > 1 &&
         [0, 1, 2, 3, 4].exists(n, n < params.spec.replicas && oldObject.metadata.name == '{{ $name }}-' + string(n))
+    - name: isRollout
+      expression: request.userInfo.username == 'system:serviceaccount:kube-system:statefulset-controller'
+    # Whether the pod has the last revision that ran on all pods. Unready pods of others may go, as in a rollback.
+    - name: isProven
+      expression: >-
+        oldObject.metadata.labels[?'controller-revision-hash'] == params.?status.?currentRevision
+    - name: ready
+      expression: params.?status.?readyReplicas.orValue(0)
+  # The controller deletes a pod before it updates the status, so the counts may lack the event that it reacts to.
   validations:
+    # The pod that was updated last may not be counted as available yet.
     - expression: >-
-        !variables.isServing || !variables.isWanted ||
-        params.?status.?readyReplicas.orValue(0) > params.spec.replicas / 2 + 1
+        !variables.isRollout || !variables.isWanted || !variables.isServing ||
+        variables.ready >= params.spec.replicas && params.status.?availableReplicas.orValue(0) >= params.spec.replicas - 1
+      message: the rollout of {{ $name }} waits until all pods are available; repair or delete the pods that are not ready
+    # An unready pod is replaced only as the first step: beside a quorum, or else only the last pod.
+    - expression: >-
+        !variables.isRollout || !variables.isWanted || variables.isServing || !variables.isProven ||
+        params.status.?currentReplicas.orValue(0) >= params.spec.replicas &&
+        (variables.ready > params.spec.replicas / 2 || oldObject.metadata.name == '{{ $name }}-' + string(params.spec.replicas - 1))
+      message: the rollout of {{ $name }} keeps this unready pod on its revision; roll back, or delete the pod if the new revision repairs it
+    {{- if eq $guard "true" }}
+    - expression: >-
+        !variables.isServing || !variables.isWanted || variables.ready > params.spec.replicas / 2 + 1
       message: deleting this pod would lose the quorum of {{ $name }}; first repair or delete the pods that are not ready
+    {{- end }}
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

@@ -41,7 +41,7 @@ metadata:
 spec:
   replicas: {{ .Values.replicas }}
   serviceName: {{ $name }}-headless
-  # No member is ready before a quorum has started. Updates still replace one pod at a time.
+  # No member is ready before a quorum has started. quorum-guard.yaml keeps updates to one pod at a time.
   podManagementPolicy: Parallel
   minReadySeconds: 10
   selector:
