@@ -88,7 +88,9 @@ describe('an upgrade that is typed as printed', { skip: systemdSkipReason() }, (
       const { sh } = host;
       await downloadArchive(host, 'previous');
       await sh(`sed -i /arm64/d SHA256SUMS\n${printed(PREVIOUS, INSTALL, 'The executable')}`);
-      await sh('ln -sf /opt/etcd-ts-*/{etcd,etcdutl} /usr/local/bin/');
+      // Only the page on upgrades also repairs links into a release's own directory.
+      const linked = page === UPGRADE ? '/opt/etcd-ts-*' : '/opt/etcd-ts';
+      await sh(`ln -sf ${linked}/{etcd,etcdutl} /usr/local/bin/`);
       await startWithData(host);
       const upgrade = printed(ROOT, page, 'The executable');
       const programs = `cat /usr/local/bin/{${NAMES.join()}} | grep -o 'node /.*/dist' | uniq`;
