@@ -26,14 +26,14 @@ spec:
   variables:
     - name: isServing
       expression: >-
-        !has(oldObject.metadata.deletionTimestamp) &&
         oldObject.?status.?conditions.orValue([]).exists(c, c.type == 'Ready' && c.status == 'True')
-    # False for a single member, a pod that has ended, and when the StatefulSet is scaled down or deleted.
+    # False for a single member, a pod that is ending or has ended, and when the StatefulSet is scaled down or deleted.
     # A namespace's pods are deleted before its StatefulSets.
     - name: isWanted
       expression: >-
         !has(namespaceObject.metadata.deletionTimestamp) && !has(params.metadata.deletionTimestamp) &&
-        !(oldObject.?status.?phase.orValue('') in ['Failed', 'Succeeded']) && params.spec.replicas > 1 &&
+        !has(oldObject.metadata.deletionTimestamp) && !(oldObject.?status.?phase.orValue('') in ['Failed', 'Succeeded']) &&
+        params.spec.replicas > 1 &&
         [0, 1, 2, 3, 4].exists(n, n < params.spec.replicas && oldObject.metadata.name == '{{ $name }}-' + string(n))
     - name: isRollout
       expression: request.userInfo.username == 'system:serviceaccount:kube-system:statefulset-controller'
