@@ -5,7 +5,7 @@
  */
 import { goDurationText } from '../../base/go-duration.ts';
 import type { Revision } from '../../base/ids.ts';
-import { isNoSpace } from '../../base/ports/backend.ts';
+import { type GarbageScope, isNoSpace } from '../../base/ports/backend.ts';
 import { hexId } from '../../member/cluster/member.ts';
 import type { PeriodicTask } from '../../member/runtime/periodic-tasks.ts';
 import { sizeFields } from '../../member/runtime/state/state-size.ts';
@@ -38,6 +38,8 @@ export class SpaceReclaim implements PeriodicTask {
   readonly #samples: { readonly atMs: number; readonly revision: Revision }[] = [];
   /** The newest sampled revision that is older than the retention; 0 until there is one. */
   #expired: Revision = 0;
+  /** The garbage that the last defragmentation of each scope has left. Another would leave it too. */
+  readonly #leftBytes: Record<GarbageScope, number> = { worthwhile: 0, all: 0 };
 
   constructor(autoReclaimRetentionMs: number, ports: TaskPorts) {
     this.#autoReclaimRetentionMs = autoReclaimRetentionMs;
@@ -51,6 +53,8 @@ export class SpaceReclaim implements PeriodicTask {
     // compactions.
     if (member.health.stateCondition.rejectsClients) return void this.#samples.splice(0);
     this.#sample(member.clock.monotonicMs());
+    for (const scope of ['worthwhile', 'all'] as const)
+      this.#leftBytes[scope] = Math.min(this.#leftBytes[scope], this.#garbageBytes);
     this.report.updateCondition();
     if (this.#share >= RECLAIM_FROM) await this.#reclaim();
     if (this.#share < DISARM_BELOW) await this.#disarm();
@@ -61,6 +65,11 @@ export class SpaceReclaim implements PeriodicTask {
   get #share(): number {
     const { size, quota } = this.#ports.member;
     return size.totalBytes / quota.bytes;
+  }
+
+  get #garbageBytes(): number {
+    const { size } = this.#ports.member;
+    return size.totalBytes - size.inUseBytes;
   }
 
   /**
@@ -102,10 +111,20 @@ export class SpaceReclaim implements PeriodicTask {
       // A defragmentation frees the space that a paused compaction is waiting for.
       if (!isNoSpace(error)) throw error;
     });
-    if (member.size.totalBytes - member.size.inUseBytes < DEFRAGMENT_GAIN_MIN * member.quota.bytes)
-      return;
+    await this.#defragment('worthwhile');
+    // Thinly spread garbage is worth rewriting every file only if that ends the alarm.
+    const isBlocked = member.alarms.isActive(AlarmType.NOSPACE) && this.#share >= DISARM_BELOW;
+    if (isBlocked && member.size.inUseBytes < DISARM_BELOW * member.quota.bytes)
+      await this.#defragment('all');
+  }
+
+  async #defragment(scope: GarbageScope): Promise<void> {
+    const { member, logger } = this.#ports;
+    const gainBytes = this.#garbageBytes - this.#leftBytes[scope];
+    if (gainBytes < DEFRAGMENT_GAIN_MIN * member.quota.bytes) return;
     logger.warn('defragmenting, since the database is near its quota', sizeFields(member.size));
-    await member.defragment('worthwhile');
+    await member.defragment(scope);
+    this.#leftBytes[scope] = this.#garbageBytes;
     this.actions.defragment++;
   }
 

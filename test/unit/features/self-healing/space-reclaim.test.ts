@@ -73,3 +73,30 @@ it("a learner near its quota -> defragments, and leaves the cluster's history al
   await reclaim.run();
   assert.deepEqual([reclaim.actions.compact, reclaim.actions.defragment], [0, 1]);
 });
+
+/** Its garbage is spread so thinly that only a defragmentation of all files removes any. */
+function memberWithThinGarbage(size: { totalBytes: number; inUseBytes: number }) {
+  const { member, reclaim } = fullMember();
+  const scopes: string[] = [];
+  member.size = size;
+  member.defragment = async (scope) => {
+    scopes.push(scope);
+    if (scope === 'all') size.totalBytes = size.inUseBytes;
+  };
+  return { member, reclaim, scopes };
+}
+
+it('garbage that a defragmentation has left -> no other until there is more', async () => {
+  const { member, reclaim, scopes } = memberWithThinGarbage({ totalBytes: 7e6, inUseBytes: 6.7e6 });
+  for (let run = 0; run < 3; run++) await reclaim.run();
+  assert.deepEqual(scopes, ['worthwhile']);
+  member.size.inUseBytes -= 2e5;
+  await reclaim.run();
+  assert.deepEqual(scopes, ['worthwhile', 'worthwhile']);
+});
+
+it('thin garbage that keeps NOSPACE raised -> all files are rewritten, and it is disarmed', async () => {
+  const { reclaim, scopes } = memberWithThinGarbage({ totalBytes: 7.4e6, inUseBytes: 7e6 });
+  await reclaim.run();
+  assert.deepEqual([scopes, reclaim.actions.disarm], [['worthwhile', 'all'], 1]);
+});
