@@ -18,21 +18,25 @@ import {
 } from '../../pb/index.ts';
 import type { ServiceEntry } from './decoded-request.ts';
 import { type LocalClient, type LocalServicePorts, localUnary } from './local-client.ts';
-import { createdAt, LockQueue, putOp, sessionLease } from './lock-queue.ts';
+import { createdAt, isLimited, LockQueue, putOp, withSession } from './lock-queue.ts';
 import { observeMethod } from './observe.ts';
 
 export function electionService(ports: LocalServicePorts): ServiceEntry[] {
   const path = (method: string): string => `/v3electionpb.Election/${method}`;
   return [
     localUnary(path('Campaign'), CampaignRequest, ports, async (client, request) =>
-      CampaignResponse.encode(await campaign(client, request)),
+      CampaignResponse.encode(
+        await withSession(client, request.lease, (lease) =>
+          campaign(client, { ...request, lease }),
+        ),
+      ),
     ),
     localUnary(path('Proclaim'), ProclaimRequest, ports, async (client, { leader, value }) => {
-      const header = await proclaim(client, await resumeElection(client, leader), value);
+      const header = await resumeElection(client, leader, (own) => proclaim(client, own, value));
       return ProclaimResponse.encode({ header });
     }),
     localUnary(path('Resign'), ResignRequest, ports, async (client, { leader }) => {
-      const header = await resign(client, await resumeElection(client, leader));
+      const header = await resumeElection(client, leader, (own) => resign(client, own));
       return ResignResponse.encode({ header });
     }),
     localUnary(path('Leader'), LeaderRequest, ports, async (client, { name }) =>
@@ -42,13 +46,12 @@ export function electionService(ports: LocalServicePorts): ServiceEntry[] {
   ];
 }
 
-/** Waits until the candidate is elected. If the call is cancelled first, the candidate resigns. */
+/** Waits until the candidate is elected. If the call is cancelled or limited first, the candidate resigns. */
 async function campaign(
   client: LocalClient,
-  { name, lease: requestedLease, value }: CampaignRequest,
+  { name, lease, value }: CampaignRequest,
 ): Promise<CampaignResponse> {
   const queue = new LockQueue(client, name);
-  const lease = await sessionLease(client, requestedLease);
   const { header, key, createRevision: rev, existing } = await queue.enter(lease, value);
   const leader = LeaderKey.create({ name, key, rev, lease });
   if (existing !== undefined && !equalBytes(existing.value, value)) {
@@ -63,19 +66,20 @@ async function campaign(
     await queue.waitUntilFirst(rev);
     client.throwIfCancelled();
   } catch (error) {
-    if (client.isCancelled) await resign(client, leader);
+    if (client.isCancelled || isLimited(error)) await resign(client, leader);
     throw error;
   }
   return { header, leader };
 }
 
-/** Validates the request's required `leader` field, and grants a lease if it has none. */
-async function resumeElection(
+/** Validates the request's required `leader` field, and runs `work`, with a new lease if it has none. */
+async function resumeElection<Result>(
   client: LocalClient,
   leader: LeaderKey | undefined,
-): Promise<LeaderKey> {
+  work: (leader: LeaderKey) => Promise<Result>,
+): Promise<Result> {
   if (leader === undefined) throw new RpcError('Unknown', '"leader" field must be provided');
-  return { ...leader, lease: await sessionLease(client, leader.lease) };
+  return withSession(client, leader.lease, (lease) => work({ ...leader, lease }));
 }
 
 /** Changes the value of the leader's key, if the key is still the one created at `rev`. */

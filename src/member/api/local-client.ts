@@ -9,6 +9,8 @@ import {
   DeleteRangeResponse,
   LeaseGrantRequest,
   LeaseGrantResponse,
+  LeaseRevokeRequest,
+  LeaseRevokeResponse,
   type MessageCodec,
   RangeRequest,
   RangeResponse,
@@ -58,6 +60,11 @@ export class LocalClient {
     const request = { TTL: ttlS };
     const { ID } = await this.#unary(path, LeaseGrantRequest, LeaseGrantResponse, request);
     return ID;
+  }
+
+  async revokeLease(ID: bigint): Promise<void> {
+    const path = '/etcdserverpb.Lease/LeaseRevoke';
+    await this.#unary(path, LeaseRevokeRequest, LeaseRevokeResponse, { ID });
   }
 
   /** Opens a watch, which the caller must close before it opens the next one. */

@@ -13,7 +13,7 @@ import {
 import { WatchCreateRequest, WatchRequest, WatchResponse } from '../../pb/index.ts';
 import { LocalCall, localError } from './local-call.ts';
 import { failureOf } from './rpc-errors.ts';
-import { READS_CANCEL_REASONS } from './watch-denial.ts';
+import { isOverLimit, limitFailure, READS_CANCEL_REASONS } from './watch-denial.ts';
 
 /** Limit for buffered responses. At the limit, backpressure leaves further events in the store. */
 export const LOCAL_RESPONSES_MAX = 8;
@@ -131,6 +131,7 @@ export class LocalWatch extends LocalCall implements BidiCall {
 /** The error that etcd's Go client reports for a watch that the server has cancelled. */
 function cancellation({ compactRevision, cancelReason }: WatchResponse): RpcFailure {
   if (compactRevision !== 0) return failureOf('MVCC_COMPACTED');
+  if (isOverLimit(cancelReason)) return limitFailure(cancelReason);
   if (cancelReason !== '') return { code: 'FailedPrecondition', message: cancelReason };
   return failureOf('MVCC_FUTURE_REVISION');
 }

@@ -7,6 +7,7 @@
 import { concatBytes } from '../../base/bytes.ts';
 import type { Revision } from '../../base/ids.ts';
 import { utf8Bytes } from '../../base/utf8.ts';
+import { RpcError } from '../../grpc/index.ts';
 import {
   Compare,
   CompareResult,
@@ -27,9 +28,28 @@ import type { LocalClient } from './local-client.ts';
 /** TTL of the lease granted to a contender that brings none. As in etcd, it is not kept alive. */
 const SESSION_TTL_S = 60;
 
-/** Returns `lease`, or grants a new one if it is 0. */
-export async function sessionLease(client: LocalClient, lease: bigint): Promise<bigint> {
-  return lease === 0n ? client.grantLease(SESSION_TTL_S) : lease;
+/** Whether a rule of `--limits-file` has rejected a step. etcd has no such failure. */
+export function isLimited(error: unknown): boolean {
+  return error instanceof RpcError && error.code === 'ResourceExhausted';
+}
+
+/**
+ * Runs `work` with `lease`, or with a new one if that is 0. A limit's rejection revokes the new one, or
+ * retries would use up `max-leases`.
+ */
+export async function withSession<Result>(
+  client: LocalClient,
+  lease: bigint,
+  work: (lease: bigint) => Promise<Result>,
+): Promise<Result> {
+  if (lease !== 0n) return work(lease);
+  const granted = await client.grantLease(SESSION_TTL_S);
+  try {
+    return await work(granted);
+  } catch (error) {
+    if (isLimited(error)) await client.revokeLease(granted);
+    throw error;
+  }
 }
 
 /** A contender's position in the queue, as {@link LockQueue.enter} found or created it. */

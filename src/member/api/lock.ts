@@ -4,12 +4,12 @@ import { RpcError } from '../../grpc/index.ts';
 import { LockRequest, LockResponse, UnlockRequest, UnlockResponse } from '../../pb/index.ts';
 import type { ServiceEntry } from './decoded-request.ts';
 import { type LocalClient, type LocalServicePorts, localUnary } from './local-client.ts';
-import { LockQueue, sessionLease } from './lock-queue.ts';
+import { LockQueue, withSession } from './lock-queue.ts';
 
 export function lockService(ports: LocalServicePorts): ServiceEntry[] {
   return [
-    localUnary('/v3lockpb.Lock/Lock', LockRequest, ports, async (client, request) =>
-      LockResponse.encode(await lock(client, request)),
+    localUnary('/v3lockpb.Lock/Lock', LockRequest, ports, async (client, { name, lease }) =>
+      LockResponse.encode(await withSession(client, lease, (id) => lock(client, name, id))),
     ),
     localUnary('/v3lockpb.Lock/Unlock', UnlockRequest, ports, async (client, { key }) => {
       const { header } = await client.deleteKey(key);
@@ -19,10 +19,9 @@ export function lockService(ports: LocalServicePorts): ServiceEntry[] {
 }
 
 /** Waits for the lock without a timeout. If the call is cancelled first, its key is deleted. */
-async function lock(client: LocalClient, { name, lease }: LockRequest): Promise<LockResponse> {
+async function lock(client: LocalClient, name: Uint8Array, lease: bigint): Promise<LockResponse> {
   const queue = new LockQueue(client, name);
-  const session = await sessionLease(client, lease);
-  const { header, key, createRevision, first } = await queue.enter(session, EMPTY_BYTES);
+  const { header, key, createRevision, first } = await queue.enter(lease, EMPTY_BYTES);
   if (first === undefined || first.createRevision === createRevision) return { header, key };
   try {
     await queue.waitUntilFirst(createRevision);

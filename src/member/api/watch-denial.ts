@@ -10,9 +10,16 @@ export function denialReason({ code, message }: RpcFailure): string {
   return `rpc error: code = ${code} desc = ${message}`;
 }
 
+const OVER_LIMIT = denialReason({ code: 'ResourceExhausted', message: '' });
+
 /** Whether a cancel reason is that of `max-watchers`, which a new stream would meet again. */
 export function isOverLimit(reason: string): boolean {
-  return reason.startsWith(denialReason({ code: 'ResourceExhausted', message: '' }));
+  return reason.startsWith(OVER_LIMIT);
+}
+
+/** The failure behind a cancel reason that {@link isOverLimit}. */
+export function limitFailure(reason: string): RpcFailure {
+  return { code: 'ResourceExhausted', message: reason.slice(OVER_LIMIT.length) };
 }
 
 export interface Revocation {
