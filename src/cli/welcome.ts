@@ -1,6 +1,7 @@
 /** The three plain lines that `npm start` prints on a terminal: address, etcdctl command, console. */
 import { resolve } from 'node:path';
 import { defined } from '../base/assert.ts';
+import { shellQuote } from '../base/shell-quote.ts';
 import type { Config } from '../member/config/config.ts';
 import { CONSOLE_URL } from '../member/config/flags/console.ts';
 import type { ListenPoint } from '../member/config/listen-points.ts';
@@ -8,7 +9,6 @@ import type { RunInvocation } from '../member/config/load-config.ts';
 import { hostAndPort } from '../member/config/same-urls.ts';
 import type { BoundPoints } from '../server/net/member-listeners.ts';
 import type { CommandHost } from './command-host.ts';
-import { shellQuote } from './shell-quote.ts';
 
 export interface MemberAccess extends BoundPoints {
   readonly isAuthEnabled: boolean;

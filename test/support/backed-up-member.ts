@@ -6,7 +6,6 @@ import type { Manifest } from '../../src/features/backup/manifest.ts';
 import type { RepairPort } from '../../src/features/backup/snapshot-archive.ts';
 import type { BackupStore } from '../../src/features/backup/store.ts';
 import { entriesBeforeSnapshot } from '../../src/features/backup/stored-entries.ts';
-import { NO_PEERS } from '../../src/member/cluster/peer-activity.ts';
 import type { BackupConfig } from '../../src/member/config/backup-config.ts';
 import type { BeginLog } from '../sim/member-process.ts';
 import { memoryStore } from '../sim/memory-store.ts';
@@ -45,7 +44,7 @@ export class BackedUpMember {
     };
     const ports = {
       member,
-      peers: NO_PEERS,
+      peers: { activeSince: () => undefined, activePeers: 0 },
       callPeer: () => assert.fail(),
       scheduler: sim.scheduler,
       logger: new RecordingLogger(),

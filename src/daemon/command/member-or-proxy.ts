@@ -1,7 +1,7 @@
 /** Decides whether a process is a member or a proxy for the v2 API, and starts it. */
 import { resolve } from 'node:path';
+import { shellQuote } from '../../base/shell-quote.ts';
 import type { RunningServer } from '../../cli/run-daemon.ts';
-import { shellQuote } from '../../cli/shell-quote.ts';
 import { ServerError } from '../../member/cluster/server-error.ts';
 import type { Config } from '../../member/config/config.ts';
 import { ConfigError } from '../../member/config/errors.ts';

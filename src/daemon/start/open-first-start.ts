@@ -4,7 +4,7 @@ import type { RequestListener } from 'node:http';
 import { join, resolve } from 'node:path';
 import type { ClusterId, MemberId } from '../../base/ids.ts';
 import type { Scheduler } from '../../base/ports/scheduler.ts';
-import { shellQuote } from '../../cli/shell-quote.ts';
+import { shellQuote } from '../../base/shell-quote.ts';
 import { hexId } from '../../member/cluster/member.ts';
 import type { Config } from '../../member/config/config.ts';
 import {

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { resolve } from 'node:path';
+import { shellQuote } from '../../base/shell-quote.ts';
 import { CommandError, type CommandFlag, ExitCode } from '../../cli/cobra/flag.ts';
-import { shellQuote } from '../../cli/shell-quote.ts';
 import { parseIdentities } from '../../features/backup/encryption.ts';
 import { loadCatalog } from '../../features/backup/manifest.ts';
 import { openStore } from '../../features/backup/stores/open-store.ts';

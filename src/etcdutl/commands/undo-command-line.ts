@@ -1,6 +1,6 @@
 /** Builds the command line that applies exactly the undo that was shown. */
 
-import { shellQuote } from '../../cli/shell-quote.ts';
+import { shellQuote } from '../../base/shell-quote.ts';
 import type { RevisionRange } from '../restore/undo.ts';
 import { CLIENT_FLAGS } from './client-flags.ts';
 import type { CommandCall } from './command.ts';

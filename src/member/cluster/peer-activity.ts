@@ -9,6 +9,3 @@ export interface PeerActivity {
   /** The number of peers connected now. */
   readonly activePeers: number;
 }
-
-/** For a member without a transport: no peer is ever connected. */
-export const NO_PEERS: PeerActivity = { activeSince: () => undefined, activePeers: 0 };

@@ -5,6 +5,7 @@
 import { resolve } from 'node:path';
 import type { FileSystem } from '../../base/ports/file-system.ts';
 import type { Logger } from '../../base/ports/logger.ts';
+import { shellQuote } from '../../base/shell-quote.ts';
 import { EntryType } from '../../pb/index.ts';
 import { validSnapshots } from '../../wal/index.ts';
 import { clusterId } from '../cluster/ids.ts';
@@ -16,7 +17,6 @@ import { parseInitialCluster } from '../config/initial-cluster.ts';
 import { urlTexts } from '../config/member-url.ts';
 import { freePath } from './free-path.ts';
 import { MembershipReplay } from './membership-replay.ts';
-import { shellWord } from './start-advice.ts';
 import { walIdentity } from './wal-checks.ts';
 import type { ReadLog } from './wal-owner.ts';
 
@@ -42,7 +42,7 @@ export function checkNotSeparate(
   ];
   const moves = paths
     .toReversed()
-    .map((path) => `mv ${shellWord(path)} ${shellWord(freePath(files, `${path}.alone`))}`);
+    .map((path) => `mv ${shellQuote(path)} ${shellQuote(freePath(files, `${path}.alone`))}`);
   const hint =
     `To form that cluster without this data, run ${moves.join(' && ')}, and start again. ` +
     'To keep this data, on one machine only: start it with --initial-cluster-state existing, ' +

@@ -2,6 +2,7 @@
 import { equalBytes } from '../../base/bytes.ts';
 import { BackendError } from '../../base/ports/backend.ts';
 import type { FileSystem } from '../../base/ports/file-system.ts';
+import { shellQuote } from '../../base/shell-quote.ts';
 import { WalError, walExists } from '../../wal/index.ts';
 import { ServerError } from '../cluster/server-error.ts';
 import { freePath } from './free-path.ts';
@@ -69,7 +70,7 @@ export function advise(
   const mismatch =
     error instanceof Error && [error, error.cause].some((one) => one instanceof WalMismatchError);
   if (mismatch && hasOtherWal(member, walDir, files)) {
-    const move = (from: string, to: string) => `mv ${shellWord(from)} ${shellWord(to)}`;
+    const move = (from: string, to: string) => `mv ${shellQuote(from)} ${shellQuote(to)}`;
     const clear =
       files.stat(walDir) === undefined
         ? ''
@@ -112,8 +113,8 @@ export function adviseOnMixedFiles(
     `run ${moves.join(' && ')}, and put the copy back again. ` +
     'Otherwise replace this member, or restore a snapshot with --bump-revision 1000000000 --mark-compacted';
   if (!(error instanceof StateAheadError)) return;
-  const walFlag = walDir === undefined ? '' : ` --wal-dir ${shellWord(walDir)}`;
-  const save = `etcdutl-ts snapshot save --data-dir ${shellWord(dataDir)}${walFlag} state.db`;
+  const walFlag = walDir === undefined ? '' : ` --wal-dir ${shellQuote(walDir)}`;
+  const save = `etcdutl-ts snapshot save --data-dir ${shellQuote(dataDir)}${walFlag} state.db`;
   error.message += `; to save this member's backend as a snapshot, run ${save}`;
 }
 
@@ -125,9 +126,5 @@ function isBreakBetweenSegments(error: unknown): error is WalError {
 }
 
 function moveCommand(path: string, suffix: string): string {
-  return `mv ${shellWord(path)} ${shellWord(`${path}.${suffix}`)}`;
-}
-
-export function shellWord(text: string): string {
-  return /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
+  return `mv ${shellQuote(path)} ${shellQuote(`${path}.${suffix}`)}`;
 }

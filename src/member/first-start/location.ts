@@ -1,9 +1,9 @@
 /** Checks that a new, empty cluster would not hide the data that the operator means (FIRST-I3). */
 import { basename, dirname, join } from 'node:path';
 import { FileError, type FileSystem } from '../../base/ports/file-system.ts';
+import { shellQuote } from '../../base/shell-quote.ts';
 import { type ServerError, startRefused } from '../cluster/server-error.ts';
 import type { Config } from '../config/config.ts';
-import { shellWord } from '../data-dir/start-advice.ts';
 
 /** The names of etcd's own default and of packages. Any other sibling is probably another member. */
 const USUAL_NAME = /^(?:default|etcd|.*\.etcd)$/;
@@ -26,7 +26,7 @@ export function findMisplaced(location: Location, files: FileSystem): ServerErro
   const reject = (cause: string, remedy: string): ServerError =>
     startRefused(
       `failed to create a new cluster in ${dataDir}: ${cause}`,
-      `${remedy}. To create an empty cluster here anyway, run mkdir -p ${shellWord(`${dataDir}/member`)} as this member's user`,
+      `${remedy}. To create an empty cluster here anyway, run mkdir -p ${shellQuote(`${dataDir}/member`)} as this member's user`,
     );
   for (const { path, problem, remedy } of ignored)
     if (hasData(path, files))

@@ -63,14 +63,9 @@ export function collectGarbagePeriodically(
     const { used_heap_size: heapBytes, external_memory: bufferBytes } = getHeapStatistics();
     const { liveBytes, connections } = known();
     isCollecting = estimate.check({ heapBytes, bufferBytes, liveBytes, connections });
-    // If Node.js lacks this API, rely on V8's automatic GC.
-    if (isCollecting)
-      collect().then(
-        () => (isCollecting = false),
-        () => timer.cancel(),
-      );
+    if (isCollecting) void collect().then(() => (isCollecting = false));
   };
-  const timer = shareInterval(CHECK_INTERVAL_MS, check, { ref: false });
+  shareInterval(CHECK_INTERVAL_MS, check, { ref: false });
   check();
 }
 
