@@ -113,8 +113,11 @@ function beginSeries(
   const { origin = series, ancestor } = manifest ?? {};
   const recipientsHash = hashRecipients(recipients);
   const bytes = encodeManifest({ origin, ancestor, recipientsHash });
-  // Without a link, archive everything that is still buffered.
-  const firstIndex = recent.first?.index ?? member.raft.appliedIndex + 1;
+  // Without a link, archive what is buffered. At a new location, the entries from the WAL would
+  // continue no snapshot, and can hold values that have been erased since (BACKUP-I19).
+  const isNewLocation = !all.some((one) => one.cluster === cluster && one.segments.length > 0);
+  const first = isNewLocation ? recent.firstSinceStart : recent.first;
+  const firstIndex = first?.index ?? member.raft.appliedIndex + 1;
   const { index, revision } = link?.segment ?? { index: firstIndex - 1, revision: 0 };
   const parent = link && all.find(({ name }) => name === ancestor?.series);
   const base = parent?.recipientsHash === recipientsHash ? baseOf(parent, all, index) : undefined;

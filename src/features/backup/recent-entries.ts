@@ -41,6 +41,11 @@ export class RecentEntries {
     return this.#entries[0];
   }
 
+  /** The first entry that this process has applied. */
+  get firstSinceStart(): AppliedEntry | undefined {
+    return this.#entries.find(({ revision }) => revision > 0);
+  }
+
   /**
    * Appends an entry. After a gap, which a snapshot from the leader leaves, older ones are dropped.
    */

@@ -107,4 +107,19 @@ describe('backups: restarts', () => {
     await clone.idle();
     assert.equal(await valueAt(files, { series: seriesOf(files)[1]?.name ?? 'none' }), 'clone');
   });
+
+  it('BACKUP-I19: a restart with another location -> its log has no old value from the WAL, and restores', async () => {
+    const { files, member } = await production(2, RARELY);
+    await member.step('the secret', 4);
+    const other: Files = new Map();
+    await member.sim.stop();
+    await (await start(member.sim, other, RARELY)).step(5, 6);
+    const hasSecret = (some: Files) =>
+      [...some].some(
+        ([name, bytes]) => name.endsWith('.log') && Buffer.from(bytes).includes('the secret'),
+      );
+    assert.deepEqual([hasSecret(files), hasSecret(other)], [true, false]);
+    await (await restart(member.sim, other)).step(7);
+    await assertRestores(other, upTo(5, 7));
+  });
 });
