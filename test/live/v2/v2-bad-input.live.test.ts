@@ -1,5 +1,7 @@
 /** Stored values and responses that once stopped a member with `--enable-v2`. */
 import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { call } from '../../support/clients/grpc-client.ts';
 import { etcdutlTs } from '../../support/etcdutl-run.ts';
@@ -10,6 +12,7 @@ import {
   MemberProcess,
   realTool,
   run,
+  temporaryFolder,
 } from '../../support/processes.ts';
 import { until } from '../../support/until.ts';
 
@@ -41,6 +44,22 @@ async function mixedPair(t: TestContext) {
   await v2(serving, 'keys/d/a?value=kept', { method: 'PUT' });
   return { cluster, serving, other };
 }
+
+describe('a v2 write beyond a prefix quota', () => {
+  it("-> 403 and the cause, since etcd's client takes a 500 for a lost leader", async (t) => {
+    const folder = temporaryFolder();
+    const limits = join(folder, 'limits.yaml');
+    writeFileSync(limits, 'limits: [{ name: q, prefix: _etcd-ts/v2/, max-bytes: 1 }]');
+    const flags = ['--enable-v2', `--limits-file=${limits}`];
+    const member = await MemberProcess.start({ kind: 'etcd-ts', folder, flags });
+    t.after(() => member.dispose());
+    const key = await v2(member, 'keys/a?value=1', { method: 'PUT' });
+    const role = await v2(member, 'auth/roles/r', { method: 'PUT', body: '{"role":"r"}' });
+    assert.deepEqual([key.status, role.status], [403, 403]);
+    assert.match(key.body, /^\{"errorCode":111,"message":"Quota exceeded","cause":".*: q uses/);
+    assert.match(role.body, /prefix quota reached: q uses/);
+  });
+});
 
 describe('V2-I7 a v3 put among the v2 keys, through a member without the v2 API', () => {
   it('is named until the advised command undoes it, and v3 keeps serving', LIMIT, async (t) => {

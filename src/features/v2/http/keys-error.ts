@@ -7,6 +7,8 @@ import { keyOf } from './keys-json.ts';
 const TEXTS = {
   ...TREE_ERROR_TEXTS,
   110: 'The request requires user authentication',
+  // Not one of etcd's. Its client takes any status of 500 for a lost leader, and drops the cause.
+  111: 'Quota exceeded',
   201: 'PrevValue is Required in POST form',
   202: 'The given TTL in POST form is not a number',
   203: 'The given index in POST form is not a number',
@@ -26,6 +28,7 @@ const STATUSES: Readonly<Partial<Record<KeysErrorNumber, number>>> = {
   105: 412,
   108: 403,
   110: 401,
+  111: 403,
   300: 500,
 };
 const DEFAULT_STATUS = 400;

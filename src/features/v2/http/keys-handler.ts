@@ -194,7 +194,8 @@ export class KeysHandler {
     if (!(error instanceof CodedError)) throw error;
     const text =
       error instanceof V2UnavailableError ? error.message : this.#ports.failureText(error);
-    sendKeysError(response, keysError(300, latin1(utf8Bytes(text))));
+    const number = error.code === 'SERVER_OVER_QUOTA' ? 111 : 300;
+    sendKeysError(response, keysError(number, latin1(utf8Bytes(text))));
   }
 }
 
