@@ -2,6 +2,7 @@
 import type { Revision } from '../../base/ids.ts';
 import { printableText } from '../../base/printable-bytes.ts';
 import { CommandError, ExitCode } from '../../cli/cobra/flag.ts';
+import { RpcError } from '../../grpc/index.ts';
 import type { Session } from '../../server/client/session.ts';
 import { rangeOf } from '../restore/differences.ts';
 import type { ReadHistory } from '../restore/key-history.ts';
@@ -9,10 +10,13 @@ import type { Change } from '../restore/last-changes.ts';
 import { notAskedLines } from './clients-formats.ts';
 import { AUTHORS_MAX, authorsOf } from './history.ts';
 
+/** An undo does not need the authors, so it continues if the search for them fails. */
 export async function changeLines(changes: readonly Change[], session: Session): Promise<string> {
   const revisions = changes.map(({ revision }) => revision);
-  const found = await authorsOf(revisions, undefined, session);
-  const authors = new Map(found.changes.map((one) => [one.revision, one]));
+  const found = await authorsOf(revisions, undefined, session).catch((error: unknown) => {
+    if (!(error instanceof RpcError)) throw error;
+  });
+  const authors = new Map(found?.changes.map((one) => [one.revision, one]));
   const lines = changes.map(({ revision, puts, deletes }) => {
     const line = `revision ${revision}: ${puts} written, ${deletes} deleted`;
     const author = authors.get(revision);

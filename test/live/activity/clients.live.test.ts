@@ -222,4 +222,22 @@ describe('who is doing this', { skip: liveSkipReason('etcd', 'etcdctl'), concurr
     assert.equal(denied.code, 1);
     assert.match(denied.stderr, /compaction at revision 5[^]*only root may read the audit logs/);
   });
+
+  it('a member hangs -> undo neither needs its audit log nor waits for a search of it', async (t) => {
+    const { a, b, etcd, ctl } = await start(t);
+    await ctl(a, ROOT, 'put', '/app/k', '1');
+    await ctl(a, ROOT, 'del', '/app/k');
+    etcd.signal('SIGSTOP');
+    await until('the leader is one of the others', () =>
+      ctl(b, ROOT, 'put', 'other', '1').catch(() => false),
+    );
+    await until('the member is disconnected', () => a.log.includes('peer became inactive'));
+    const undo = (timeout: string) =>
+      etcdutlTs('undo', '/app/', ROOT, `--endpoints=${a.endpoint}`, `--command-timeout=${timeout}`);
+    const hasty = await undo('2.9s');
+    assert.match(hasty.stdout, /1 deleted\n[^]*recreate \/app\/k/, hasty.stderr);
+    const { stdout, stderr } = await undo('10s');
+    assert.match(stdout, /1 deleted, at .* by root [^]*recreate \/app\/k/, stderr);
+    etcd.signal('SIGCONT');
+  });
 });

@@ -101,7 +101,7 @@ class Activity {
   );
 
   constructor(host: FeatureHost, dependencies: ActivityDependencies) {
-    const { config, member, extensionRpc } = host;
+    const { config, member, transport, extensionRpc } = host;
     this.#ports = { ...host, ...dependencies, name: config.name };
     const list = async (body: Uint8Array) =>
       localClients(ListClientsRequest.decode(body), this.#ports);
@@ -133,7 +133,11 @@ class Activity {
         member,
         newTicket: () => randomBytes(16),
         ask: (peer, name, body, timeoutMs) =>
-          extensionRpc.ask(peer, name, body, { timeoutMs, responseBytesMax: RESPONSE_BYTES_MAX }),
+          extensionRpc.ask(peer, name, body, {
+            // A member that raft cannot reach either must not hold up an undo for a whole search.
+            timeoutMs: transport.activeSince(peer.id) === undefined ? LIST_MS : timeoutMs,
+            responseBytesMax: RESPONSE_BYTES_MAX,
+          }),
       },
     );
   }
