@@ -71,6 +71,12 @@ async function run(call: CommandCall): Promise<void> {
   ];
   if (maxTxnOps < 2)
     throw new CommandError('--max-txn-ops must be at least 2', ExitCode.badArguments);
+  if (flags.isSet('overwrite') && prefix.length === 0 && !flags.isSet('no-dest-prefix'))
+    throw new CommandError(
+      '--overwrite without a prefix would delete keys in the whole destination',
+      ExitCode.badArguments,
+      'give --prefix, or --no-dest-prefix if you mean all keys of the destination',
+    );
   const options = await Promise.all([clientOptions(call), destinationOptions(call, args[0] ?? '')]);
   using from = openSession(options[0]);
   using to = openSession(options[1]);

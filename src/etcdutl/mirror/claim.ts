@@ -4,7 +4,7 @@ import { equalBytes } from '../../base/bytes.ts';
 import type { Revision } from '../../base/ids.ts';
 import { printableBytes } from '../../base/printable-bytes.ts';
 import { hexId } from '../../member/cluster/member.ts';
-import { KVService } from '../../pb/index.ts';
+import { type KeyValue, KVService } from '../../pb/index.ts';
 import { isRpcError, MirrorError } from './errors.ts';
 import { decodeState, type MirrorState } from './mirror-state.ts';
 import { foreignKeyError } from './mirror-writer.ts';
@@ -29,18 +29,14 @@ export async function findStart(
   if (after > current)
     throw new MirrorError(`--rev is beyond the source's current revision, ${current}`);
   const { row, revision: checked } = await destination.get(stateKey).catch(explainDenial(stateKey));
-  const found = row && decodeState(row.value);
-  if (row !== undefined && found === undefined)
-    throw new MirrorError(
-      `${printableBytes(stateKey)} is no mirror's state; choose another --state-key`,
-    );
+  const found = row && stateOf(row);
   const name = `${printableBytes(source.prefix)} of cluster ${hexId(clusterId)}`;
   const own = found?.source === name && found.revision <= current ? found : undefined;
   const stateRevision = row?.modRevision ?? 0;
   const isOwn = (revision: Revision): boolean =>
     own !== undefined && (revision <= own.checked || revision === stateRevision);
-  const why =
-    found && !own ? `; it was mirrored from ${found.source}, at revision ${found.revision}` : '';
+  const why = own === undefined ? originText(found) : '';
+  if (overwrites && own === undefined && after === 0) await checkHasKeys(pair);
   await visitDestination(pair, (rows) => {
     const foreign = rows.find(({ modRevision }) => !overwrites && !isOwn(modRevision));
     if (foreign !== undefined) throw foreignKeyError(destination.keyOf(foreign.key), why);
@@ -49,6 +45,28 @@ export async function findStart(
   const revision = own?.revision ?? (after || current);
   const state = { source: name, revision, checked, run: randomUUID() };
   return { state, stateRevision, isResumed: own !== undefined };
+}
+
+function stateOf({ key, value }: KeyValue): MirrorState {
+  const state = decodeState(value);
+  if (state !== undefined) return state;
+  throw new MirrorError(`${printableBytes(key)} is no mirror's state; choose another --state-key`);
+}
+
+function originText(state: MirrorState | undefined): string {
+  return state ? `; it was mirrored from ${state.source}, at revision ${state.revision}` : '';
+}
+
+/** An empty source is more likely a mistyped prefix or cluster than a wish to delete every key. */
+async function checkHasKeys(pair: Pair): Promise<void> {
+  if (!(await pair.source.isEmpty())) return;
+  await visitDestination(pair, (rows) => {
+    if (rows.length === 0) return;
+    throw new MirrorError(
+      `the source has no key under ${printableBytes(pair.source.prefix) || 'any prefix'}, so --overwrite would only delete`,
+      'check --endpoints and --prefix. To empty the destination, use etcdctl del --prefix',
+    );
+  });
 }
 
 /**

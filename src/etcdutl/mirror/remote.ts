@@ -76,6 +76,11 @@ export class Remote {
     return header ?? { clusterId: 0n, revision: 0 };
   }
 
+  async isEmpty(): Promise<boolean> {
+    const request = { ...rangeOf(this.prefix), countOnly: true };
+    return (await this.call(KVService.methods.Range, request)).count === 0;
+  }
+
   /** Reads a key that need not have the prefix. */
   async get(key: Uint8Array): Promise<{ row: KeyValue | undefined; revision: Revision }> {
     const { kvs, header } = await this.call(KVService.methods.Range, { key });

@@ -135,6 +135,26 @@ describe('etcdutl-ts mirror', { skip: liveSkipReason('etcd'), concurrency: 3 }, 
     assert.match(same.stderr, /the same cluster/);
   });
 
+  it('--overwrite with a forgotten or mistyped prefix -> deletes nothing', async () => {
+    using spare = await MemberProcess.start({ kind: 'etcd-ts' }).then((member) => {
+      members.push(member);
+      return new Client(member.endpoint);
+    });
+    await own.put(['/e/k'], 'source');
+    await spare.put(['/e/k', '/team/k'], 'theirs');
+    const overwrite = (prefix: string, ...more: string[]) =>
+      etcdutlTs(...lineOf(own, spare, prefix), '--overwrite', '--once', ...more);
+    assert.match((await overwrite('')).stderr, /whole destination[^]*--no-dest-prefix/);
+    const mistyped = await overwrite('/typo/', '--dest-prefix=/e/');
+    assert.match(mistyped.stderr, /the source has no key under \/typo\//);
+    await spare.has('/', 'e/k=theirs@0', 'team/k=theirs@0');
+
+    assert.equal((await overwrite('/e/')).code, 0);
+    await own.call(DeleteRange, rangeOf(utf8Bytes('/e/')));
+    assert.equal((await overwrite('/e/')).code, 0);
+    await spare.has('/', 'team/k=theirs@0');
+  });
+
   it('MIRROR-I2, MIRROR-I3: txns stay whole through a leader change; a restart after a compaction converges', async (t) => {
     const cluster = await LiveCluster.start(3);
     using source = new Client(cluster.endpoints);
