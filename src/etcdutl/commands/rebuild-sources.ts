@@ -1,6 +1,7 @@
 /** The three sources of `rebuild`: the member's own data, a snapshot file, and a continuous backup. */
 import { join } from 'node:path';
 import { CommandError, ExitCode } from '../../cli/cobra/flag.ts';
+import { isEncrypted } from '../../features/backup/catalog.ts';
 import { hexId } from '../../member/cluster/member.ts';
 import { type InitialCluster, initialClusterOf } from '../../member/config/initial-cluster.ts';
 import type { RunInvocation } from '../../member/config/load-config.ts';
@@ -45,6 +46,12 @@ export async function sourceOf(
       'a restore needs the members of the new cluster, and cannot take them from a discovery service',
       ExitCode.badArguments,
       'replace the discovery settings with --initial-cluster',
+    );
+  if (isEncrypted({ name: flags.text('snapshot') }))
+    throw new CommandError(
+      `${flags.text('snapshot')} is encrypted`,
+      ExitCode.badArguments,
+      'decrypt it with age, or give its backup as --from-backup, with --age-identity',
     );
   if (flags.isGiven('snapshot'))
     checkExists(flags.text('snapshot'), ports.files, 'check --snapshot');

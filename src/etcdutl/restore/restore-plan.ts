@@ -70,7 +70,7 @@ export function planRestore(all: readonly Series[], request: RestoreRequest): Re
   const usable = selectHistories(all, request.series).filter((one) => one.snapshots.length > 0);
   const rejection = (reason: string): BackupError =>
     new BackupError('BACKUP_REJECTED', [reason, ...usable.map(historyText)].join('\n'));
-  if (usable.length === 0) throw rejection('no backup found at --backup-url');
+  if (usable.length === 0) throw rejection('no backup found at that URL');
   const candidates = withoutEmptyClusters(usable);
   const plans = candidates.flatMap((history) => planIn(history, target) ?? []);
   // Without this check, a target that production has deleted or never uploaded would silently be
@@ -94,7 +94,7 @@ export function planRestore(all: readonly Series[], request: RestoreRequest): Re
   if (plan === undefined) {
     throw rejection(
       new Set(plans.map(({ history }) => history.tip.origin)).size > 1
-        ? '--backup-url holds backups of several clusters; choose one with --series:'
+        ? 'that URL holds backups of several clusters; choose one with --series:'
         : 'several cluster histories overlap in time, for example after a test restore or a clone; choose one with --series:',
     );
   }

@@ -119,6 +119,7 @@ describe('etcdutl-ts rebuild', () => {
       ['--data-dir /data --waldir /wal', /not defined: -waldir\nDid you mean --wal-dir/],
       ['--data-dir /data --to-revision 3', /--to-revision requires --from-backup/],
       ['--data-dir /data --snapshot /none', /stat \/none: no such file/],
+      ['--data-dir /data --snapshot /1.db.age', /is encrypted\nHint: .*--from-backup/],
       ['--data-dir /data --snapshot', /flag needs an argument: --snapshot/],
       ['--data-dir /data --bump-revision 0', /--bump-revision must be above 0/],
       ['--data-dir /data /backup.db', /"\/backup.db" is not a valid flag/],
