@@ -97,27 +97,29 @@ const CASES: Cases = {
     v,
     member,
   ) => {
-    const rows = Array.from({ length: 100 }, (_, at) => ({ key: `/big/${at}`, value: '' }));
+    // As in the name of a systemd unit.
+    const [folder, shownFolder] = [String.raw`/b\x2dg/`, String.raw`/b\\x2dg/`];
+    const rows = Array.from({ length: 100 }, (_, at) => ({ key: `${folder}${at}`, value: '' }));
     await putAll(member.api, rows);
     // Only the reported size is enlarged: writing 128 MB would take too long.
     await v.page.route(/console\/summary/, async (route) =>
       route.fulfill({ json: { ...(await (await route.fetch()).json()), bytes: '128000001' } }),
     );
-    await v.open('keys/?in=/big/');
-    await v.menu('/big/', 'Delete folder');
+    await v.open(`keys/?in=${encodeURIComponent(folder)}`);
+    await v.menu(shownFolder, 'Delete folder');
     await v.sees('The console cannot undo this');
     await v.seesNo('This can be undone');
-    await v.type(/^Type/, '/big/');
+    await v.type(/^Type/, shownFolder);
     await v.confirm('Delete');
     await v.page.unrouteAll();
     const line = await v.page.locator('.notice code').innerText();
-    assert.equal(await member.stored('/big/7'), undefined);
+    assert.equal(await member.stored(`${folder}7`), undefined);
     const result = await run('bash', [
       '-c',
       line.replace('etcdutl-ts', ownCommand('etcdutl-ts').join(' ')),
     ]);
     assert.equal(result.code, 0, result.stderr);
-    assert.equal((await member.call('Page', { prefix: '/big/' })).total, 100);
+    assert.equal((await member.call('Page', { prefix: folder })).total, 100);
   },
 
   'CONSOLE-I5: Kubernetes objects -> no dialog and no call changes them': async (v, member) => {

@@ -49,7 +49,8 @@ async function showUndo(prefix: Bytes, deletedAt: number): Promise<void> {
 function undoCommand(prefix: Bytes, revision: number): string | undefined {
   if (!mayReadAllBelow(prefix)) return undefined;
   return etcdutl(`undo --from-revision=${revision} --to-revision=${revision - 1} --apply`, [
-    prefix,
+    // The command reads `\xNN` as one byte.
+    prefix.replaceAll('\\', '\\x5c'),
   ]);
 }
 
