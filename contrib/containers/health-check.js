@@ -17,7 +17,7 @@ const commandLine = readFileSync('/proc/1/cmdline', 'utf8');
 
 function readFlag(name) {
   // The server replaces the NULs between its arguments with spaces when it names its process.
-  const flag = new RegExp(`--?${name}[=\\0 ]([^\\0 ]*)`).exec(commandLine)?.[1];
+  const flag = new RegExp(`[\\0 ]--?${name}[=\\0 ]([^\\0 ]*)`).exec(commandLine)?.[1];
   return flag ?? process.env[`ETCD_${name.toUpperCase().replaceAll('-', '_')}`];
 }
 

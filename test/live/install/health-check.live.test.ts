@@ -37,9 +37,15 @@ async function start(t: TestContext, logged: string, more: Record<string, string
     () => `${logged} in ${log}`,
     () => log.includes(logged),
   );
-  const check = async (): Promise<string> => {
+  /** `commandLine` stands for that of a container's first process. */
+  const check = async (commandLine = 'etcd'): Promise<string> => {
     const script = join(ROOT, 'contrib/containers/health-check.js');
-    const { code, stdout } = await run(process.execPath, [script], { env });
+    const preload = `import fs from 'node:fs'; import { syncBuiltinESMExports } from 'node:module';
+      const read = fs.readFileSync;
+      fs.readFileSync = (path, ...more) => path === '/proc/1/cmdline' ? ${JSON.stringify(commandLine)} : read(path, ...more);
+      syncBuiltinESMExports();`;
+    const words = [`--import=data:text/javascript,${encodeURIComponent(preload)}`, script];
+    const { code, stdout } = await run(process.execPath, words, { env });
     return `${code} ${stdout}`;
   };
   return { member, check, log: () => log };
@@ -89,5 +95,18 @@ describe("the image's health check", { concurrency: true }, () => {
     assert.match(await check(), /^0 .*livez: 200/);
     member.kill('SIGSTOP');
     assert.match(await check(), /^1 .*no response/);
+  });
+
+  it("a CA for peers alone -> is not taken for the clients', so /livez is asked", async (t) => {
+    const pki = temporaryFolder();
+    t.after(() => rmSync(pki, { recursive: true }));
+    await run(join(ROOT, 'contrib/tls/make-certificates'), [pki, 'member=IP:127.0.0.1']);
+    const { check } = await start(t, 'ready to serve', {
+      ETCD_LISTEN_CLIENT_URLS: `https://127.0.0.1:${await freePort()}`,
+      ETCD_CERT_FILE: join(pki, 'member.crt'),
+      ETCD_KEY_FILE: join(pki, 'member.key'),
+    });
+    assert.match(await check('etcd\0--peer-trusted-ca-file=ca.crt'), /^0 https.*livez: 200/);
+    assert.match(await check('etcd --trusted-ca-file ca.crt'), /^0 https.*handshake/);
   });
 });
