@@ -26,8 +26,6 @@ export interface AskMembersPorts {
 export interface MemberRequest {
   readonly serve: (request: Uint8Array) => Promise<Uint8Array>;
   readonly timeoutMs: number;
-  /** The releases of etcd-ts that lack the request, if not those "before 0.12". */
-  readonly lackedBy?: string;
 }
 
 /** On the wire, as are the names of the requests. */
@@ -69,8 +67,7 @@ export class AskMembers<Name extends string> {
         return [decode(await this.#askPeer(member, name, request), member)];
       } catch (error) {
         const isUnknown = error instanceof RpcError && error.code === 'Unimplemented';
-        const { lackedBy = 'before 0.12' } = this.#requests[name];
-        const reason = isUnknown ? `it runs etcd, or etcd-ts ${lackedBy}` : messageOf(error);
+        const reason = isUnknown ? 'it runs etcd, or an older etcd-ts' : messageOf(error);
         notAsked.push({ name: nameOf(member), reason });
         return [];
       }

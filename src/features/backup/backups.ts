@@ -34,7 +34,7 @@ export class Backups {
   /** Separate tasks, so that a slow snapshot does not delay the log, nor a deletion a snapshot. */
   readonly tasks: readonly PeriodicTask[];
   readonly failures = { log: 0, snapshot: 0, retention: 0 };
-  readonly peerRequests: TextRequests = { archived: (text) => this.log.describe(text) };
+  readonly peerRequests: TextRequests = { archived: () => this.log.describe() };
   readonly #snapshots: SnapshotArchive;
   readonly #pruning: Pruning;
   readonly #store: BackupStore;

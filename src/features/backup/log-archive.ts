@@ -93,13 +93,13 @@ export class LogArchive {
   }
 
   /**
-   * The response to the peer request `archived`, as JSON: the {@link SeriesHead} if the request
-   * asks for it and one is known, else the last archived index. 0 means no information.
+   * The response to the peer request `archived`, as JSON: the {@link SeriesHead} if one is known,
+   * else the last archived index. 0 means no information.
    */
-  describe(request: string): string {
+  describe(): string {
     // A leader that has not opened its series yet may know less than the requesting member.
     if (this.isInCharge && this.series === undefined) return '0';
-    return JSON.stringify((request === HEAD_REQUEST && this.#known?.head) || this.#knownIndex);
+    return JSON.stringify(this.#known?.head ?? this.#knownIndex);
   }
 
   /** Age of the oldest write that cannot be restored (the current RPO); 0 if there is none. */

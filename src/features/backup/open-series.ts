@@ -30,14 +30,14 @@ export interface OpenedSeries {
   readonly manifest?: Upload;
 }
 
-/** Body of the peer request `archived` that asks for the whole head, not just its index. */
+/** Body of the peer request `archived`. Without it, 0.12 responds with only an index. */
 export const HEAD_REQUEST = 'head';
 
 const HEAD_MODEL = { series: '', index: 0, revision: 0, hash: '', uptimeMs: 0 } as SeriesHead;
 
 /**
- * A member that knows no series, or whose version has no heads, responds with a bare index. An invalid
- * response gives 0, like that of a member which knows nothing yet.
+ * A member that knows no series responds with a bare index. An invalid response gives 0,
+ * like that of a member which knows nothing yet.
  */
 export function parseHead(response: string): SeriesHead | number {
   return /^\d+$/.test(response) ? Number(response) : (parseLike(HEAD_MODEL, response) ?? 0);

@@ -128,7 +128,7 @@ slow user=nobody logins-per-second 0 0.25 0% - 0\n`,
     const { a, c } = await start(t, 'etcd');
     assert.match(
       await limits(`${c.endpoint},${a.endpoint}`),
-      /^slow .* 0\nNot asked: m2: it runs etcd, or etcd-ts 0.12 or older\n$/m,
+      /^slow .* 0\nNot asked: m2: it runs etcd, or an older etcd-ts\n$/m,
     );
     const { code, stderr } = await etcdutlTs('limits', `--endpoints=${c.endpoint}`);
     assert.equal(code, 1);

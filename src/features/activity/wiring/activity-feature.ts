@@ -121,7 +121,6 @@ class Activity {
         },
         limits: {
           timeoutMs: LIST_MS,
-          lackedBy: '0.12 or older',
           serve: async (body) => {
             const viewer = LimitViewer.decode(body);
             const status = dependencies.limits.status(viewer.isRoot ? undefined : viewer);

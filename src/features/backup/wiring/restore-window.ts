@@ -11,7 +11,7 @@ import { endOf, intactBase, isEncrypted, type RestorePoint } from '../catalog.ts
 import { type History, historiesOf } from '../history.ts';
 import type { LogArchive } from '../log-archive.ts';
 import { loadCatalog } from '../manifest.ts';
-import { HEAD_REQUEST, parseHead } from '../open-series.ts';
+import { parseHead } from '../open-series.ts';
 import { openStore } from '../stores/open-store.ts';
 
 export class RestoreWindow {
@@ -56,7 +56,7 @@ export class RestoreWindow {
   #ownHistory(histories: History[]): History | undefined {
     // `head` names the current series. If this member knows none, `head` is only a number: the last
     // archived raft index.
-    const head = parseHead(this.#log.describe(HEAD_REQUEST));
+    const head = parseHead(this.#log.describe());
     if (typeof head === 'object')
       return histories.findLast(({ chain }) => chain.some(({ name }) => name === head.series));
     return histories.findLast(({ tip }) => tip.cluster === hexId(this.#member.cluster.id));
