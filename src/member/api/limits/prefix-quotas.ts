@@ -2,9 +2,10 @@
  * Enforces `max-bytes` and `max-keys`. Every proposal of this member passes through here, after its
  * authorization, so apply stays the same on all members. Writes in flight count as if they had succeeded.
  */
+import { compareBytes, concatBytes } from '../../../base/bytes.ts';
 import { humanBytes } from '../../../base/human-bytes.ts';
 import { PrefixMap } from '../../../base/prefix-map.ts';
-import { type PrefixCount, txnsIn } from '../../../mvcc/index.ts';
+import { clipped, type PrefixCount, prefixSpan, txnsIn } from '../../../mvcc/index.ts';
 import type { PutRequest, RequestOp } from '../../../pb/index.ts';
 import type { AnyRequest, Outcome, RequestKind, RequestOf } from '../../apply/requests.ts';
 import { ServerError } from '../../cluster/server-error.ts';
@@ -12,6 +13,7 @@ import type { Member } from '../../runtime/member.ts';
 import type { Proposer, Requester } from '../../runtime/writes/writes.ts';
 import type { Limit } from './limit.ts';
 import { type Excess, type Origin, type Rejections, rejects } from './rejections.ts';
+import { isRange, spanOf } from './request-cost.ts';
 
 /** The most that a row takes beyond its key and value, for revisions below 2^35. */
 const ROW_OVERHEAD_BYTES = 56;
@@ -32,6 +34,11 @@ interface Quota {
 /** What a write adds to one quota. */
 interface Cost extends Size {
   readonly quota: Quota;
+  /**
+   * `keys` less those that the write deletes. This must fit, but `keys` count as in flight, since
+   * concurrent writes may all delete the same key.
+   */
+  netKeys: number;
 }
 
 const prefixOf = ({ count }: Quota): Uint8Array => count.prefix;
@@ -97,14 +104,42 @@ export class PrefixQuotas implements Proposer {
     const user = requester.identity?.username ?? '';
     if (kind === 'put') return this.#costsOfPuts([request], user);
     if (kind !== 'txn') return [];
-    const costs = this.#costsOfPuts(putsIn(request.success), user);
-    const failure = request.compare.length === 0 ? [] : putsIn(request.failure);
-    for (const { quota, bytes, keys } of this.#costsOfPuts(failure, user)) {
+    const costs = this.#costsOfBranch(request.success, user);
+    const failure = request.compare.length === 0 ? [] : request.failure;
+    for (const { quota, bytes, keys, netKeys } of this.#costsOfBranch(failure, user)) {
       const cost = costIn(costs, quota);
       cost.bytes = Math.max(cost.bytes, bytes);
       cost.keys = Math.max(cost.keys, keys);
+      cost.netKeys = Math.max(cost.netKeys, netKeys);
     }
     return costs;
+  }
+
+  #costsOfBranch(ops: readonly RequestOp[], user: string): Cost[] {
+    const costs = this.#costsOfPuts(putsIn(ops), user);
+    for (const cost of costs)
+      if (cost.keys > 0) cost.netKeys -= this.#keysDeleted(ops, prefixOf(cost.quota));
+    return costs;
+  }
+
+  /** Without the deletes of nested txns, which may not run. */
+  #keysDeleted(ops: readonly RequestOp[], prefix: Uint8Array): number {
+    const spans = ops.flatMap(({ requestDeleteRange: keys }) => {
+      if (keys === undefined) return [];
+      const { key } = keys;
+      return isRange(keys)
+        ? spanOf(keys)
+        : { start: key, end: concatBytes([key, Uint8Array.of(0)]) };
+    });
+    if (spans.length === 0) return 0;
+    // Deletes may overlap, so each counts only the keys after those of the earlier ones.
+    let [count, rest] = [0, prefixSpan(prefix)];
+    for (const span of spans.sort((a, b) => compareBytes(a.start, b.start))) {
+      count += this.#member.store.browser.count(clipped([span], rest));
+      if (span.end === undefined) break;
+      if (compareBytes(span.end, rest.start) > 0) rest = { start: span.end, end: rest.end };
+    }
+    return count;
   }
 
   #costsOfPuts(puts: readonly PutRequest[], user: string): Cost[] {
@@ -119,7 +154,7 @@ export class PrefixQuotas implements Proposer {
         const { keys: keysMax = Infinity } = quota.limit.rule.max;
         const room = keysMax - quota.count.keys - quota.inFlight.keys;
         const isAmple = room === Infinity || (puts.length === 1 && room > AMPLE_KEYS);
-        if (isAmple || browser.rowBytes(key) === 0) cost.keys++;
+        if (isAmple || browser.rowBytes(key) === 0) cost.netKeys = ++cost.keys;
       }
     }
     return costs;
@@ -142,7 +177,7 @@ function putsIn(ops: readonly RequestOp[]): PutRequest[] {
 /** Adds an empty cost if there is none. */
 function costIn(costs: Cost[], quota: Quota): Cost {
   for (const cost of costs) if (cost.quota === quota) return cost;
-  const cost = { quota, bytes: 0, keys: 0 };
+  const cost = { quota, bytes: 0, keys: 0, netKeys: 0 };
   costs.push(cost);
   return cost;
 }
@@ -163,7 +198,7 @@ function excessesOf(costs: readonly Cost[]): Excess[] {
   return excesses;
 }
 
-function reasonToReject({ quota, bytes, keys }: Cost): string | undefined {
+function reasonToReject({ quota, bytes, keys, netKeys }: Cost): string | undefined {
   const { limit, count, inFlight } = quota;
   const { name, max } = limit.rule;
   const usedBytes = count.liveBytes + count.historyBytes + inFlight.bytes;
@@ -174,7 +209,7 @@ function reasonToReject({ quota, bytes, keys }: Cost): string | undefined {
     );
   }
   const usedKeys = count.keys + inFlight.keys;
-  if (max.keys === undefined || keys === 0 || usedKeys + keys <= max.keys) return undefined;
+  if (max.keys === undefined || keys === 0 || usedKeys + netKeys <= max.keys) return undefined;
   return `${name} uses ${usedKeys} of ${max.keys} keys, and this write adds ${keys}`;
 }
 

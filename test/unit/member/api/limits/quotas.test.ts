@@ -109,6 +109,31 @@ describe('prefix quotas', () => {
     assert.deepEqual(await outcomes(remove('/a/1'), put(sim, '/a/2', '')), [OK, OK]);
   });
 
+  it("at max-keys, a txn's deletes make room for its puts, and each deleted key does so once", async () => {
+    const { sim, outcomes, txn } = await withRules('prefix: /a/, max-keys: 2');
+    for (const key of ['/a/1', '/a/2', '/b']) await written(sim, key, '');
+    const del = (key: string, end = '') =>
+      RequestOp.create({
+        requestDeleteRange: DeleteRangeRequest.create({
+          key: utf8Bytes(key),
+          rangeEnd: utf8Bytes(end),
+        }),
+      });
+    const [x, y, z] = [putOp('/a/x', ''), putOp('/a/y', ''), putOp('/a/z', '')];
+    const compare = [Compare.create({ key: utf8Bytes('none') })];
+    for (const request of [
+      { success: [del('/a/missing'), x] },
+      { success: [del('/b', '\0'), x] },
+      { success: [del('/a/1'), del('/a/1'), x, y] },
+      { success: [del('/a/2'), del('/', '/a/9'), del('/a/1', '/a/3'), x, y, z] },
+      { compare, success: [del('/a/1'), x], failure: [x] },
+    ])
+      assert.deepEqual(await outcomes(txn(request)), [FULL]);
+    const renames = [x, y].map((op) => txn({ success: [del('/a/1'), op] }));
+    assert.deepEqual(await outcomes(...renames), [OK, FULL]);
+    assert.deepEqual(await outcomes(txn({ success: [del('/a/x'), del('/', '/a/9'), y, z] })), [OK]);
+  });
+
   it('LIMIT-I1 a large max-keys is exact, although updates far below it count as new in flight', async () => {
     const { sim, outcomes, txn } = await withRules('prefix: /a/, max-keys: 10101');
     const updates = Array.from({ length: 200 }, () => put(sim, '/a/first', 'x'));
