@@ -5,4 +5,4 @@ export const ETCD_VERSION = '3.7.5';
 /** Cluster version that members of this release agree on. */
 export const CLUSTER_VERSION = '3.7.0';
 /** Release of etcd-ts itself. */
-export const PRODUCT_VERSION = '0.12.0';
+export const PRODUCT_VERSION = '0.13.0';
