@@ -123,8 +123,11 @@ export class SpaceReclaim implements PeriodicTask {
     const gainBytes = this.#garbageBytes - this.#leftBytes[scope];
     if (gainBytes < DEFRAGMENT_GAIN_MIN * member.quota.bytes) return;
     logger.warn('defragmenting, since the database is near its quota', sizeFields(member.size));
+    const { inUseBytes } = member.size;
     await member.defragment(scope);
-    this.#leftBytes[scope] = this.#garbageBytes;
+    // What a compaction has removed meanwhile is new garbage.
+    const removedBytes = Math.max(0, inUseBytes - member.size.inUseBytes);
+    this.#leftBytes[scope] = Math.max(0, this.#garbageBytes - removedBytes);
     this.actions.defragment++;
   }
 

@@ -100,3 +100,16 @@ it('thin garbage that keeps NOSPACE raised -> all files are rewritten, and it is
   await reclaim.run();
   assert.deepEqual([scopes, reclaim.actions.disarm], [['worthwhile', 'all'], 1]);
 });
+
+it('a compaction makes garbage behind the defragmentations -> another frees it, and NOSPACE is disarmed', async () => {
+  const { member, reclaim } = fullMember();
+  const size = { totalBytes: 9e6, inUseBytes: 8e6 };
+  const removals = [7e5, 7e5];
+  member.size = size;
+  member.defragment = async () => {
+    size.totalBytes = size.inUseBytes;
+    size.inUseBytes -= removals.shift() ?? 0;
+  };
+  for (let run = 0; run < 3; run++) await reclaim.run();
+  assert.equal(reclaim.actions.disarm, 1);
+});
