@@ -71,6 +71,33 @@ describe("the chart's quorum guard", { skip: kubernetesSkipReason() }, () => {
     assert.equal(await hasPolicy('1.37.0', '--set=quorumGuard=false'), false);
   });
 
+  // Before the others, since it needs a time without any guard.
+  it('a rollback to a revision without it, and a new upgrade -> it sees the present counts', async () => {
+    const upgrade = (guard: boolean) =>
+      tools.run('helm', [
+        'upgrade',
+        '--install',
+        'etcd-b',
+        CHART,
+        `--set=tls.source=none,quorumGuard=${guard}`,
+      ]);
+    await upgrade(false);
+    await upgrade(true);
+    await addReadyPod(api, 'etcd-b-0', {
+      'app.kubernetes.io/name': 'etcd-ts',
+      'app.kubernetes.io/instance': 'etcd-b',
+    });
+    await patch('statefulset/etcd-b', { replicas: 3, readyReplicas: 2 });
+    await expectDeletion('etcd-b-0', /would lose the quorum/);
+    await tools.run('helm', ['rollback', 'etcd-b', '1']);
+    await expectDeletion('etcd-b-0', 'admitted');
+
+    await patch('statefulset/etcd-b', { readyReplicas: 3 });
+    await upgrade(true);
+    await expectDeletion('etcd-b-0', /waits until all pods are available/, CONTROLLER);
+    await expectDeletion('etcd-b-0', 'admitted');
+  });
+
   it('auto -> a rollout takes no second pod while the first is failing, and can be rolled back', async () => {
     await install('etcd-r', 'auto', ['old', 'old', 'new']);
     const count = (currentReplicas: number, readyReplicas: number, availableReplicas: number) =>

@@ -10,6 +10,9 @@ metadata:
   name: {{ $policy }}
   labels:
     {{- include "etcd-ts.labels" . | nindent 4 }}
+  # For the last binding below. Without the first one, the policy rejects nothing.
+  annotations:
+    helm.sh/resource-policy: keep
 spec:
   # A fault of the policy must not keep pods from being deleted.
   failurePolicy: Ignore
@@ -71,6 +74,28 @@ metadata:
 spec:
   policyName: {{ $policy }}
   validationActions: [Deny]
+  paramRef:
+    name: {{ $name }}
+    namespace: {{ .Release.Namespace | quote }}
+    parameterNotFoundAction: Allow
+---
+# Once no bound policy reads StatefulSets, an API server stops updating its copy of them until it restarts. A later
+# guard would then judge by old counts, and could block every rollout. So this binding, which matches no pod, stays.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: {{ $policy }}.idle
+  labels:
+    {{- include "etcd-ts.labels" . | nindent 4 }}
+  annotations:
+    helm.sh/resource-policy: keep
+spec:
+  policyName: {{ $policy }}
+  validationActions: [Audit]
+  matchResources:
+    objectSelector:
+      matchExpressions:
+        - { key: app.kubernetes.io/name, operator: DoesNotExist }
   paramRef:
     name: {{ $name }}
     namespace: {{ .Release.Namespace | quote }}
