@@ -122,7 +122,10 @@ export class PrefixQuotas implements Proposer {
     return costs;
   }
 
-  /** Without the deletes of nested txns, which may not run. */
+  /**
+   * Without the deletes of nested txns, which may not run, and those without an end: as in etcd, the
+   * txn may put their keys again.
+   */
   #keysDeleted(ops: readonly RequestOp[], prefix: Uint8Array): number {
     const spans = ops.flatMap(({ requestDeleteRange: keys }) => {
       if (keys === undefined) return [];
@@ -135,8 +138,8 @@ export class PrefixQuotas implements Proposer {
     // Deletes may overlap, so each counts only the keys after those of the earlier ones.
     let [count, rest] = [0, prefixSpan(prefix)];
     for (const span of spans.sort((a, b) => compareBytes(a.start, b.start))) {
+      if (span.end === undefined) continue;
       count += this.#member.store.browser.count(clipped([span], rest));
-      if (span.end === undefined) break;
       if (compareBytes(span.end, rest.start) > 0) rest = { start: span.end, end: rest.end };
     }
     return count;

@@ -124,6 +124,7 @@ describe('prefix quotas', () => {
     for (const request of [
       { success: [del('/a/missing'), x] },
       { success: [del('/b', '\0'), x] },
+      { success: [del('/a/', '\0'), putOp('/a/1', ''), putOp('/a/2', ''), x] },
       { success: [del('/a/1'), del('/a/1'), x, y] },
       { success: [del('/a/2'), del('/', '/a/9'), del('/a/1', '/a/3'), x, y, z] },
       { compare, success: [del('/a/1'), x], failure: [x] },
