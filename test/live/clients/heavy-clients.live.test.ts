@@ -16,7 +16,7 @@ import { type FlowCall, FlowClient, prefix } from '../../support/clients/flow-cl
 import type { Fields } from '../../support/clients/grpc-client.ts';
 import { LiveCluster } from '../../support/live-cluster.ts';
 import { MemberProcess } from '../../support/processes.ts';
-import { STABLE_LEADER } from '../../support/stable-leader.ts';
+import { PATIENT, STABLE_LEADER } from '../../support/stable-leader.ts';
 import { until } from '../../support/until.ts';
 
 /** The client buffers get half of it: 67 MB. */
@@ -209,7 +209,9 @@ describe('heavy clients, with more data than the client buffers hold', () => {
 
 describe('a write txn with large ranges', () => {
   it('FLOW-I3: uses no memory on members other than the one that responds', async (t) => {
-    const cluster = await LiveCluster.start(2, { flags: [BUDGET, STABLE_LEADER] });
+    // The follower needs 3.5 s to spool these 200 MB, and more than 11 s on a busy machine.
+    const memberFlags = [[STABLE_LEADER], [PATIENT]];
+    const cluster = await LiveCluster.start(2, { flags: [BUDGET], memberFlags });
     t.after(() => cluster.dispose());
     const leader = await cluster.leader();
     const follower = cluster.members.find((member) => member !== leader) as MemberProcess;
@@ -219,10 +221,11 @@ describe('a write txn with large ranges', () => {
     const ranges = Array.from({ length: 10 }, () => ({ requestRange: LIST }));
     const success = [{ requestPut: { key: 'marker' } }, ...ranges];
     const counts: unknown[] = [];
-    await client.call('KV/Txn', { success }, ({ responses }) => {
+    const outcome = await client.call('KV/Txn', { success }, ({ responses }) => {
       for (const { responseRange } of (responses as Fields[]).slice(1))
         counts.push(((responseRange as Fields)['kvs'] as unknown[]).length);
     });
+    assert.equal(outcome, 'ok');
     assert.deepEqual(counts, Array(10).fill(2000));
     assert.equal(await other.call('KV/Range', { key: 'marker' }), 'ok');
     assert.ok(memoryMib(leader) - beforeMib < 60, `${beforeMib} to ${memoryMib(leader)} MiB`);

@@ -16,6 +16,7 @@ import type { Fields } from '../../support/clients/grpc-client.ts';
 import { withMemoryLimit } from '../../support/faults/simulated-cgroup.ts';
 import { LiveCluster } from '../../support/live-cluster.ts';
 import { MemberProcess } from '../../support/processes.ts';
+import { PATIENT } from '../../support/stable-leader.ts';
 import { until } from '../../support/until.ts';
 
 const SEED = Number(process.env['LIVE_SEED'] ?? 1);
@@ -24,8 +25,6 @@ const VALUES = randomBytes(1_400_000);
 const KEYS = 6000;
 const LIST = prefix('/big/');
 const CLIENTS = 16;
-/** Requests wait for several txns that each list 280 MB, in up to 20 s on a busy machine. This allows 95 s. */
-const PATIENT = '--election-timeout=45000';
 
 const keyOf = (number: number): string => `/big/${String(number).padStart(5, '0')}`;
 
