@@ -209,7 +209,7 @@ describe('heavy clients, with more data than the client buffers hold', () => {
 
 describe('a write txn with large ranges', () => {
   it('FLOW-I3: uses no memory on members other than the one that responds', async (t) => {
-    // The follower needs 3.5 s to spool these 200 MB, and more than 11 s on a busy machine.
+    // The follower spools these 200 MB in a second, but a starved one can exceed the 11 s timeout.
     const memberFlags = [[STABLE_LEADER], [PATIENT]];
     const cluster = await LiveCluster.start(2, { flags: [BUDGET], memberFlags });
     t.after(() => cluster.dispose());
